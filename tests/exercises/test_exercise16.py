@@ -116,8 +116,7 @@ def test_one_lost_message_stops_everybody(kind):
     for seed in range(4):
         result = run(16, "Sanders", kind, 9, seed, network=Network(loss=0.01), **LONG)
         lost = [event.time for event in result.trace if event.kind == "lose"]
-        entered = [event.time for event in result.trace if event.kind == "enter"]
-        stopped += bool(lost) and max(entered) < result.statistics.time / 2
+        stopped += bool(lost) and is_deadlocked(result)
         assert result.failures == [] or is_deadlocked(result)
     assert stopped >= 3
 

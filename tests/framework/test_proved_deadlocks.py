@@ -2,6 +2,7 @@
 
 import io
 import json
+import sys
 from contextlib import closing
 
 import pytest
@@ -93,6 +94,36 @@ def test_an_unreadable_hang_passes_no_named_check(run, check):
     status, report = run(f"--check {check}", "HangsWithCycle")
     assert (status, outcomes(report)["deadlock"]) == (1, "not judged")
     assert "deadlock was not checked" in report["verdict"]["text"]
+
+
+@pytest.mark.parametrize("words", ["--type sync --max-rounds 100", "--type async --max-time 6"])
+def test_a_long_wait_for_the_critical_section_is_no_deadlock_at_a_limit(run, words):
+    _, report = run(f"{words} --check deadlock", "EntersLate")
+    assert (report["failures"], outcomes(report)) == ([], {"deadlock": "not judged"})
+
+
+@pytest.mark.parametrize("algorithm", ["NeverEnters", "CountsInVain"])
+@pytest.mark.parametrize("words", ["--type sync --max-rounds 70", "--type async --max-time 8"])
+def test_stuck_requests_are_proved_in_a_short_run(run, words, algorithm):
+    status, report = run(words, algorithm)
+    assert (status, report["verdict"]["text"].split()[0]) == (1, "Deadlock:")
+
+
+@pytest.mark.parametrize("where", ["", "InLoop", "ByName", "ByGetter", "InHook"])
+def test_a_counter_that_is_read_counts_as_state(run, where):
+    status, report = run("--type sync", f"ReadsCounter{where}")
+    assert (status, report["ended"]) == (0, "done")
+
+
+def test_watching_counters_ends_with_the_run(run):
+    run("--type sync --max-rounds 100", "ReadsCounter")
+    assert sys.monitoring.get_tool(3) is None
+
+
+@pytest.mark.parametrize("words", [SEARCHES[1] + " --max-rounds 100", "explore --schedule 0"])
+def test_a_search_cannot_tell_about_a_long_wait_for_the_critical_section(run, words):
+    status, _ = run(words, "EntersVeryLate")
+    assert status == 3
 
 
 def test_idle_devices_need_not_be_readable(run):

@@ -9,7 +9,8 @@ which is the path of a message, and `timing.interface`, which decides when a mes
 - `observers` and `property_checkers` pass the events on, and `diagnostics` collects the failures.
 - `deadlock`, `servers` and `watchdog` end a run that would not end by itself. The watchdog
   looks at the run with `call_stacks`, and stops it with `thread_interrupts` or else `alarm`.
-  `program_state` reads the state that proves a deadlock, and `old_snapshots` did up to 2.0.
+  `program_state` reads the state that proves a deadlock, without its `unread_counters`.
+  `old_snapshots` did that up to 2.0.
 - `busy_waits` keeps a loop that only reads the clock from making a run slow.
 - `stepping_emulator` is a simulation that stops after each step, helped by `message_picker`.
 - `mix` and `provided_code_api` are what the provided code of a lecture may call.

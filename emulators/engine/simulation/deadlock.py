@@ -6,8 +6,8 @@ deterministic: if its variables have the same values at two times, and in betwee
 nothing, read no clock and drawn no number, then it will repeat itself forever. If its state cannot
 be read, nothing is claimed, and the detector's `doubt` says why.
 
-The one exception is `is_stuck_at_limit`. Devices that count rounds never repeat their state, so
-requests for the critical section have a time limit as well.
+If requests for the critical section seem stuck, the proof begins at once, so that a short run has
+time for it, and it leaves out the counters that nothing reads.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from emulators.engine.simulation.timing.interface import A_MESSAGE
 from emulators.support.base import phrases
 from emulators.support.base.deadlock_rules import (
     QUIET_PERIOD,
+    QUIET_ROUNDS,
     are_requests_stuck,
     forbids_idling,
     is_stuck,
@@ -41,6 +42,7 @@ if TYPE_CHECKING:
     from emulators.engine.simulation.servers import ServerMonitor
     from emulators.engine.simulation.timing.interface import Timing
     from emulators.engine.simulation.transport import Transport
+    from emulators.engine.simulation.unread_counters import CounterWatch
 
     class _WatchedRun(Protocol):
         """What the deadlock detector needs of its `Simulation`."""
@@ -56,6 +58,7 @@ if TYPE_CHECKING:
         ports: dict[Any, Port]
         detects_deadlock: bool
         old_rules: OldRules
+        before_close: list[Callable[[], None]]
 
         def running_ports(self) -> list[Port]: ...
         def describe_time(self) -> str: ...
@@ -92,12 +95,13 @@ class DeadlockDetector:
         run."""
         self.deadlocked = False
         """Whether a deadlock has been reported as a failure of the run."""
-        self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
+        self._last_activity = (0, 0, False)  # see `_check_for_repetition`
         self._check_interval = QUIET_PERIOD
         self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`
         self._first_snapshot_time = 0
         self._unreadable: str | None = None  # why the last snapshot has failed, if that matters
         self._sent_at_last_snapshot = 0
+        self._counter_watch: CounterWatch | None = None
 
     @property
     def doubt(self) -> str | None:
@@ -106,11 +110,22 @@ class DeadlockDetector:
         A later message shows that it was none, and so does the end of the devices.
         """
         run = self._run
-        if self._unreadable is None or run.transport.sent != self._sent_at_last_snapshot:
-            return None
         if self.standstill or self.deadlocked or not run.lifecycle.waiting_locations():
             return None
-        return self._unreadable
+        if self._unreadable is not None and run.transport.sent == self._sent_at_last_snapshot:
+            return self._unreadable
+        has_reached_limit = run.scheduler.stop_reason in ("rounds", "time", "moves")
+        if has_reached_limit and self._wants_proof() and self._has_waited_in_vain():
+            return (
+                f"the critical section was wanted and free for the last {QUIET_ROUNDS} rounds, "
+                "but the devices may still act"
+            )
+        return None
+
+    def resume(self) -> None:
+        """Look for a deadlock again, after a time in which the run did not."""
+        self._first_snapshot = None
+        self.next_check_time = self._run.scheduler.now + _SNAPSHOT_GAP
 
     def schedule_check(self) -> None:
         """Have the scheduler call `check` at the current time, when no device is running."""
@@ -162,13 +177,22 @@ class DeadlockDetector:
         )
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether a limit has ended a run whose requests to enter are stuck."""
+        """Return whether a limit has ended an old run that took stuck requests for a deadlock."""
         run = self._run
-        if run.scheduler.stop_reason not in ("rounds", "time"):
+        has_reached_limit = run.scheduler.stop_reason in ("rounds", "time")
+        if not has_reached_limit or not run.old_rules.deadlock_may_be_guessed:
             return False
-        if run.diagnostics.has_failed or run.diagnostics.todos:
-            return False
-        return self.has_stuck_requests() and self.may_stop()
+        return self._has_waited_in_vain() and self.may_stop()
+
+    def _has_waited_in_vain(self) -> bool:
+        """Return whether requests to enter are stuck, and no failure or `todo` explains that."""
+        diagnostics = self._run.diagnostics
+        return not diagnostics.has_failed and not diagnostics.todos and self.has_stuck_requests()
+
+    def _wants_proof(self) -> bool:
+        """Return whether requests to enter will be stuck, unless a device breaks the silence."""
+        is_old_run = self._run.old_rules.deadlock_may_be_guessed
+        return not is_old_run and self.has_stuck_requests(further_ticks=QUIET_PERIOD)
 
     def has_stuck_requests(self, further_ticks: int = 0) -> bool:
         """Return whether requests to enter are stuck, after `further_ticks` more of silence."""
@@ -210,10 +234,11 @@ class DeadlockDetector:
         first_snapshot = self._first_snapshot
         self._first_snapshot = None
         # An input is a random draw or a look at the clock. Either may change what a device does.
-        activity = (run.transport.sent, scheduler.input_count)
+        wants_proof = self._wants_proof()
+        activity = (run.transport.sent, scheduler.input_count, wants_proof)
         if activity != self._last_activity:
             self._last_activity = activity
-            self._check_interval = QUIET_PERIOD
+            self._check_interval = _SNAPSHOT_GAP if wants_proof else QUIET_PERIOD
         elif first_snapshot is None:
             self._first_snapshot = self.snapshot_state()
             self._first_snapshot_time = scheduler.now
@@ -341,11 +366,26 @@ class DeadlockDetector:
         self._sent_at_last_snapshot = run.transport.sent
         devices = {index: port.device for index, port in run.ports.items()}
         try:
-            return serialize_program(devices, run.scheduler)
+            return serialize_program(devices, run.scheduler, self._find_unread_counters())
         except UnreadableDevice as error:
             if self.has_stuck_device(awaits_user):  # Idle devices are no deadlock in any case.
                 self._unreadable = str(error)
             return None
+
+    def _find_unread_counters(self) -> set[str]:
+        """Return the counters that nothing has read since the first snapshot of this silence."""
+        from emulators.engine.simulation.unread_counters import CounterWatch
+
+        run = self._run
+        requests = run.critical_section.requests
+        if requests is None or not self._wants_proof():
+            return set()
+        if self._counter_watch is None or not self._counter_watch.is_open:
+            start = requests.last_event_time
+            watch = CounterWatch(run.scheduler, lambda: requests.last_event_time == start)
+            run.before_close.append(watch.close)
+            self._counter_watch = watch
+        return self._counter_watch.unread_counters()
 
 
 def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:

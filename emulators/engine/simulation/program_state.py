@@ -14,10 +14,11 @@ from __future__ import annotations
 import abc
 import io
 import itertools
+import operator
 import pickle
 import sys
 import types
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import lru_cache
 from types import (
     CellType,
@@ -66,14 +67,19 @@ class UnreadableDevice(Exception):
     """Raised if a device can reach a state that Python does not show. The text says which."""
 
 
-def serialize_program(devices: Mapping[int, object], scheduler: Scheduler) -> bytes:
-    """Return bytes that are equal only for equal states, or raise `UnreadableDevice`."""
+def serialize_program(
+    devices: Mapping[int, object], scheduler: Scheduler, unread_counters: Collection[str]
+) -> bytes:
+    """Return bytes that are equal only for equal states, or raise `UnreadableDevice`.
+
+    The numbers in attributes and local variables that are named in `unread_counters` are left out.
+    """
     tasks_by_device: dict[int, list[Task]] = {index: [] for index in devices}
     for task in scheduler.tasks:
         tasks_by_device[task.owner.index].append(task)
 
     buffer = io.BytesIO()
-    pickler = _StatePickler(buffer)
+    pickler = _StatePickler(buffer, unread_counters)
     for index, tasks in tasks_by_device.items():
         try:
             pickler.dump((devices[index], [pickler.read_calls(task) for task in tasks]))
@@ -90,8 +96,9 @@ def serialize_program(devices: Mapping[int, object], scheduler: Scheduler) -> by
 class _StatePickler(pickle.Pickler):
     """A pickler that also writes what `pickle` would refuse, or would write only by its name."""
 
-    def __init__(self, buffer: io.BytesIO) -> None:
+    def __init__(self, buffer: io.BytesIO, unread_counters: Collection[str]) -> None:
         super().__init__(buffer, pickle.HIGHEST_PROTOCOL)
+        self._unread_counters = unread_counters
         self.last_class: type = object
         """The class of the value that was written last, which is to blame for an error."""
         self._module_variables: dict[int, list[object]] = {}
@@ -111,7 +118,14 @@ class _StatePickler(pickle.Pickler):
         code = frame.f_code
         loops = loop_iterators(frame, stack_depth)
         module = self._read_module(frame.f_globals, code.co_filename)
-        return code, position_in_code(frame), local_variables(frame), loops, module
+        variables = self._without_counters(local_variables(frame))
+        return code, position_in_code(frame), variables, loops, module
+
+    def _without_counters(self, variables: dict[str, Any]) -> dict[str, Any]:
+        counters = {
+            name: ... for name in self._unread_counters if type(variables.get(name)) in (int, float)
+        }
+        return variables | counters if counters else variables
 
     def _read_module(self, namespace: Mapping[str, Any], file: str) -> list[object] | None:
         """Return the variables of a module of the program, in a list that is written only once."""
@@ -155,7 +169,10 @@ class _StatePickler(pickle.Pickler):
                 return value.gi_code, value.gi_running
             return self._read_frame(frame, analysis_of(frame.f_code).depth_at_yield(frame.f_lasti))
         if is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
-            return cls, attributes_of(value)  # Its `__getstate__` might leave some of them out.
+            # Its `__getstate__` might leave some of the attributes out.
+            return cls, self._without_counters(attributes_of(value))
+        if cls is operator.attrgetter and self._unread_counters:
+            raise NotComparable("an attrgetter, which may read a counter")
         return _read_built_in(value)
 
     def _read_function(self, function: FunctionType) -> object:

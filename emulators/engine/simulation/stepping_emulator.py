@@ -39,7 +39,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 _USER_ACTION_KINDS = ("request", "timeout", "live", "end")
 """The actions that `UserActions` carries out."""
 _HARMLESS_ACTION_KINDS = ("pick", "delay", "swap", "cue", "request", "takeover")
-"""After any other action, a program is not blamed for polling forever."""
+"""After any other action, the runs of old recordings looked for no repeating states."""
 
 
 @dataclass(frozen=True)
@@ -485,8 +485,8 @@ class SteppingEmulator(Simulation):
             self._picker.forget(action.subject)  # that message can no longer be the next one
         elif self.picked_serial and not self.old_rules.paused_device_may_go_on:
             self._picker.forget_if_blocked()
-        if action.kind not in _HARMLESS_ACTION_KINDS:
-            self.detects_deadlock = False  # endless waiting may now be the action's fault
+        if self.old_rules.deadlock_may_be_guessed and action.kind not in _HARMLESS_ACTION_KINDS:
+            self.detects_deadlock = False
 
     def _dispatch(self, action: Action) -> None:
         """Hand an action to the part that carries it out.

@@ -46,7 +46,7 @@ from emulators.execution.runs.untolerated_faults import (
     NO_OVERTAKING,
     list_untolerated_faults,
 )
-from emulators.support.base.deadlock_rules import QUIET_PERIOD, UNREADABLE_HINT
+from emulators.support.base.deadlock_rules import QUIET_PERIOD, UNPROVED_HINT
 from emulators.support.base.errors import UsageError
 from emulators.support.base.outcomes import (
     BAD,
@@ -761,7 +761,7 @@ def _with_unchecked_deadlock(
         return judgements
     from emulators.execution.properties.textbook.deadlock_and_termination import Deadlock
 
-    unchecked = PropertyVerdict("deadlock", Deadlock.sentence, NOT_JUDGED, doubt, UNREADABLE_HINT)
+    unchecked = PropertyVerdict("deadlock", Deadlock.sentence, NOT_JUDGED, doubt, UNPROVED_HINT)
     if all(judgement.name != "deadlock" for judgement in judgements):
         return [*judgements, unchecked]
     return [

@@ -15,7 +15,7 @@ QUIET_ROUNDS = 50
 """After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
 QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
-UNREADABLE_HINT = "keep that part of the state in plain values, such as a list and an index"
+UNPROVED_HINT = "let a waiting device keep its state unchanged, in plain values such as lists"
 
 
 def describe_unreadable(device: int, part: str) -> str:
@@ -47,8 +47,8 @@ def is_stuck(*, has_work: bool, is_blocked: bool, must_act: bool, awaits_user: b
 def are_requests_stuck(
     waiting: Collection[int], inside: Collection[int], in_transit: int, quiet_ticks: int
 ) -> bool:
-    """Return whether devices wait in vain for the critical section at the end of a run.
+    """Return whether devices seem to wait in vain for the critical section at the end of a run.
 
-    Devices that count rounds never repeat their state, so no standstill can be proved for them.
+    This is no proof: a device that counts rounds or sleeps may still act.
     """
     return bool(waiting) and not inside and in_transit <= 0 and quiet_ticks >= QUIET_PERIOD

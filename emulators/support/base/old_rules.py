@@ -135,7 +135,9 @@ class OldRules:
     """Reading the clock takes a millisecond, however long a task has done nothing else."""
 
     deadlock_may_be_guessed = _rule(UNTIL_2_0)
-    """States are compared without the loops that cannot be read, and without much else."""
+    """States are compared without the loops that cannot be read, and without much else, and
+    not at all after a user's fault. At a limit, requests to enter that have long had no answer
+    count as a deadlock too."""
 
 
 NO_OLD_RULES = OldRules()

@@ -311,7 +311,7 @@ class ContinuationGuard:
         return is_late
 
     def _after_task(self, task: object) -> None:
-        """Keep deadlock detection on, which each fault switches off, and check the deadline."""
+        """Look for deadlocks once no schedule leads the run, and check the deadline."""
         run = self._emulator
         if not self._was_live:
             run.detects_deadlock = not run.timing.is_scheduled and not run.is_open

@@ -10,9 +10,10 @@ from emulators.engine.events.model import AnyEvent, RawEvent
 from emulators.execution.properties import subjects as about
 from emulators.execution.properties.property import Property
 from emulators.support.base.cannot_tell import CannotTell
-from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNREADABLE_HINT, are_requests_stuck
+from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNPROVED_HINT, are_requests_stuck
+from emulators.support.base.old_rules import NO_OLD_RULES
 from emulators.support.base.phrases import devices, wait_or_waits
-from emulators.support.base.time_units import ROUND, Limits
+from emulators.support.base.time_units import NEVER, Limits
 
 if TYPE_CHECKING:
     from emulators.engine.simulation.run_view import RunView
@@ -27,15 +28,15 @@ class Deadlock(Property):
     device is stuck if it waits without a timeout, or wants the critical section. A device that
     keeps polling an empty inbox is merely idle, with three exceptions: no message was sent at
     all, the algorithm promises `termination`, or the algorithm promises `deadlock` and has no
-    `WorkerDevice`. A declared server is never stuck. A run is also deadlocked if devices want to
-    enter the critical section, none is inside, no message is in transit, and nothing has happened
-    for 50 rounds.
+    `WorkerDevice`. A declared server is never stuck.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
-    cannot tell that devices wait forever while they count, draw random numbers, read the clock or
-    set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If the
-    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. If no device
-    sends a message or asks to enter the critical section, there is nothing to check.
+    cannot tell that devices wait forever while they draw random numbers, read the clock or set
+    timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. Nor can it
+    while they count, unless they wait for the critical section and nothing reads the counter. The
+    verdict says that deadlock was not checked if the state of a device cannot be read, as with
+    `itertools.cycle`, or if a free critical section was wanted for the last 50 silent rounds. If no
+    device sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1
@@ -97,19 +98,21 @@ class Deadlock(Property):
     on_lose = on_receive
 
     def end(self, run: RunView) -> None:
-        """Report a deadlock if devices still wait and no message is in transit."""
-        quiet_ticks = run.time - self._last_activity
+        """Report a deadlock if the run has proved one."""
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
-        if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
+        is_proved = run.deadlocked or (run.standstill and run.is_stuck)
+        quiet_ticks = NEVER if is_proved else run.time - self._last_activity
+        is_stuck = are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks)
+        may_guess = getattr(run, "old_rules", NO_OLD_RULES).deadlock_may_be_guessed
+        if is_stuck and (is_proved or may_guess):
             waiting = sorted(self.waiting)
             self.violated(
                 f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
-                "no device is inside, no message is in transit, "
-                f"and nothing has happened for {quiet_ticks // ROUND} rounds",
+                "no device is inside, and no message is in transit",
                 *(self._ask_events[device] for device in waiting),
                 about=map(about.device, waiting),
             )
-        elif run.deadlocked or (run.standstill and run.is_stuck):
+        elif is_proved:
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
@@ -121,7 +124,7 @@ class Deadlock(Property):
                 about=map(about.device, run.standing),
             )
         elif run.deadlock_doubt:
-            raise CannotTell(run.deadlock_doubt, UNREADABLE_HINT)
+            raise CannotTell(run.deadlock_doubt, UNPROVED_HINT)
 
     def not_judged(self) -> str:
         """Return the reason why the run could not be checked, or an empty string if it was.

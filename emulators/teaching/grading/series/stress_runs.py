@@ -21,7 +21,7 @@ from emulators.search.stress.series_runner import SeriesRunner
 from emulators.search.stress.shrink import Shrinker, checks_that_detect
 from emulators.search.stress.trial import Defect
 from emulators.support.base.cannot_tell import CannotTell
-from emulators.support.base.deadlock_rules import UNREADABLE_HINT
+from emulators.support.base.deadlock_rules import UNPROVED_HINT
 from emulators.support.base.errors import UsageError
 from emulators.support.base.phrases import listed
 from emulators.teaching.grading.execution.graded_run import GradedRun, Judgement
@@ -196,7 +196,7 @@ class Stress:
                 raise self._blame(failure, defect, simulation.sent, runner)
             names = [guard.name for guard in simulation.properties]
             if simulation.deadlock_doubt and (not names or "deadlock" in names):
-                raise CannotTell(simulation.deadlock_doubt, UNREADABLE_HINT)
+                raise CannotTell(simulation.deadlock_doubt, UNPROVED_HINT)
             if long_runs is None or simulation.timing.has_own_clocks:
                 continue
             # Under faults that the algorithm does not claim to survive, an endless run is normal.

@@ -4,10 +4,11 @@ import abc
 import collections
 import functools
 import itertools
+import operator
 import random
 import threading
 
-from emulators.api.students import Device, MessageStub
+from emulators.api.students import Device, MessageStub, WorkerDevice
 
 ROUNDS = 150
 
@@ -155,3 +156,89 @@ class FailsWithCycle(HangsWithCycle):
         else:
             self.medium.wait_for_message()
             raise ValueError("a mistake")
+
+
+class EntersLate(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        for _ in range(ROUNDS * (1 + self.index)):
+            self.medium.wait_for_next_round()
+        self.do_work()
+
+
+class EntersVeryLate(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        for _ in range(900 + 10 * self.index):
+            self.medium.wait_for_next_round()
+        self.do_work()
+
+
+class NeverEnters(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        while True:
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()
+
+
+class CountsInVain(WorkerDevice):
+    rounds = 0
+
+    def run(self):
+        self.ask_to_work()
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        polls = 0
+        while not self.is_due():
+            self.medium.receive_all()
+            self.rounds += 1
+            polls += 1
+            self.medium.wait_for_next_round()
+        self.do_work()
+
+    def is_due(self):
+        return False
+
+    def appearance(self):
+        return {"values": {"rounds": self.rounds}}
+
+
+class ReadsCounter(CountsInVain):
+    def is_due(self):
+        return self.rounds > ROUNDS * (1 + self.index)
+
+
+class ReadsCounterInLoop(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        self.rounds = 0
+        while True:
+            self.rounds += 1
+            self.medium.wait_for_next_round()
+            if self.rounds > ROUNDS * (1 + self.index):
+                return self.do_work()
+
+
+class ReadsCounterByName(CountsInVain):
+    def is_due(self):
+        return vars(self).get("rounds", 0) > ROUNDS * (1 + self.index)
+
+
+class ReadsCounterByGetter(CountsInVain):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.get_rounds = operator.attrgetter("rounds")
+
+    def is_due(self):
+        return self.get_rounds(self) > ROUNDS * (1 + self.index)
+
+
+class ReadsCounterInHook(CountsInVain):
+    is_late = False
+
+    def after_round(self):
+        self.is_late = self.rounds > ROUNDS * (1 + self.index)
+
+    def is_due(self):
+        return self.is_late

@@ -56,7 +56,7 @@ class Talking(Polite):
         self.medium.wait_for_next_round()
 
 
-SILENCE = "wait for the critical section, no device is inside, no message is in transit"
+SILENCE = "wait for the critical section, no device is inside, and no message is in transit"
 
 
 class Stuck(Polite):

@@ -191,9 +191,6 @@ Validity(of_correct=True, faulty=(3,)): propose 0 3; decide 1 0
     device 1 decides 0, which nobody proposed
 OwnNumbers(): prepare 0 3; prepare 0 3; prepare 1 4*; prepare 2 4*
     device 2 proposes under number 4, which device 1 already used
-Deadlock(): ask 0*; send 0 1 1; receive 0 1 1; ask 1* |
-    devices 0 and 1 wait for the critical section, no device is inside, no message is in transit,
-    and nothing has happened for 997 rounds
 MessageBudget(2): send 0 1 1; send 0 1 2; send 0 1 3*
     device 0 sends message number 3; 2 are enough for 3 devices
 MessageBudget(3 / 2): send 0 1 1; send 0 1 2*

@@ -52,13 +52,21 @@ def test_a_deadlock_is_told_in_steps_as_in_a_plain_run(config, algorithm):
         assert reports(stepper.emulator) == reports(plain)
 
 
-@pytest.mark.parametrize(("action", "is_blamed"), [("delay", True), ("drop", False)])
-def test_a_program_is_not_blamed_for_a_fault_that_a_person_has_caused(config, action, is_blamed):
+@pytest.mark.parametrize("action", ["delay", "drop"])
+def test_a_deadlock_is_proved_after_a_users_fault_too(config, action):
     with closing(in_steps(config)[1]) as stepper:
         stepper.step()
         stepper.act(action, stepper.waiting()[0].serial)
         stepper.finish()
-        assert stepper.emulator.deadlocked == is_blamed
+        assert stepper.emulator.deadlocked
+
+
+@pytest.mark.parametrize("algorithm", ["Pinger", "Counting"])
+def test_a_deadlock_is_proved_after_a_pause(config, algorithm):
+    with closing(in_steps(replace(config, algorithm=algorithm))[1]) as stepper:
+        stepper.act("pause", 0)
+        stepper.finish()  # This ends the pause once the run is idle.
+        assert stepper.emulator.deadlocked
 
 
 def test_a_recorded_deadlock_that_reached_its_limit_still_does(config, tmp_path):

@@ -1,0 +1,138 @@
+"""Finds the counters that waiting devices advance, but never look at.
+
+A device that counts its rounds never has the same state twice. But if all that it does with the
+counter is to add to it, the value cannot change what the device does, and the proof of a deadlock
+may leave it out. Code reaches a variable or an attribute by naming it, so the executed instructions
+show whether that is so. Lines would be too coarse: ``if inside and count > 5`` may not read
+`count`.
+"""
+
+from __future__ import annotations
+
+import atexit
+import dis
+import sys
+import threading
+from collections.abc import Callable
+from functools import cache
+from types import CodeType
+
+from emulators.engine.inspection.code_analysis import analysis_of
+from emulators.engine.kernel.scheduler import Scheduler, active_scheduler
+from emulators.support.base.source_locations import is_engine_file
+
+_TOOL_ID = 3
+"""An identifier for `sys.monitoring` that debuggers, profilers and the website do not use."""
+_EVENTS = sys.monitoring.events
+_MAX_INSTRUCTIONS = 200_000
+"""After these, a watch gives up, because monitored code is slow."""
+_REFLECTION = frozenset(
+    {"getattr", "attrgetter", "vars", "locals", "eval", "exec", "f_locals", "format", "format_map"}
+    | {"dump", "dumps", "__dict__", "__getattribute__", "__setattr__", "__reduce_ex__"}
+)
+"""The names with which code can see a value without naming it."""
+
+_watches: dict[Scheduler | None, CounterWatch] = {}
+"""The open watches. Monitoring is for the whole process, in which several runs may be under way."""
+_lock = threading.RLock()
+_is_engine_file = cache(is_engine_file)
+
+
+class CounterWatch:
+    """Collects the instructions that the devices of a run execute, for as long as it `is_silent`.
+
+    Create it outside every task: a sandbox does not let a program monitor code.
+    """
+
+    def __init__(self, scheduler: Scheduler, is_silent: Callable[[], bool]) -> None:
+        self._scheduler = scheduler
+        self._is_silent = is_silent
+        self._instructions_left = _MAX_INSTRUCTIONS
+        # The keys have the `id` of the code, which itself takes long to hash, and an offset.
+        self._executed: dict[tuple[int, int], CodeType] = {}
+        with _lock:
+            if not _watches:
+                sys.monitoring.use_tool_id(_TOOL_ID, __name__)
+                sys.monitoring.register_callback(_TOOL_ID, _EVENTS.PY_START, _on_entry)
+                sys.monitoring.register_callback(_TOOL_ID, _EVENTS.PY_RESUME, _on_entry)
+                sys.monitoring.register_callback(_TOOL_ID, _EVENTS.INSTRUCTION, _on_instruction)
+                sys.monitoring.set_events(_TOOL_ID, _EVENTS.PY_START | _EVENTS.PY_RESUME)
+            _watches[scheduler] = self
+
+        for task in scheduler.tasks:  # Their suspended functions go on without being entered.
+            frames = [] if task.coroutine is None else task.coroutine.frames()
+            for frame in frames:
+                if not _is_engine_file(frame.f_code.co_filename):
+                    sys.monitoring.set_local_events(_TOOL_ID, frame.f_code, _EVENTS.INSTRUCTION)
+
+    @property
+    def is_open(self) -> bool:
+        """Whether it has seen every instruction since its creation, and will go on."""
+        return _watches.get(self._scheduler) is self and self._is_silent()
+
+    def close(self) -> None:
+        """Stop watching. Closing it again does nothing."""
+        with _lock:
+            if _watches.get(self._scheduler) is self:
+                del _watches[self._scheduler]
+                if not _watches:
+                    sys.monitoring.free_tool_id(_TOOL_ID)
+
+    def record(self, code: CodeType, offset: int) -> None:
+        """Note an instruction, unless it runs for a property or a view, which change nothing."""
+        if not self._is_silent() or self._instructions_left == 0:
+            self.close()
+        elif self._scheduler.current_owner() is not None:
+            self._executed[id(code), offset] = code
+            self._instructions_left -= 1
+
+    def unread_counters(self) -> set[str]:
+        """Return the variables and attributes that were read only to add a constant to them."""
+        counters: set[str] = set()
+        read_names: set[str] = set()
+        for (_, offset), code in self._executed.items():
+            analysis = analysis_of(code)
+            index = analysis.instruction_index(offset)
+            instruction, *next_two = analysis.instructions[index : index + 3]
+            if instruction.opname == "MATCH_CLASS":  # Its names are not in the instruction.
+                return set()
+            if "LOAD" not in instruction.opname or instruction.opcode in dis.hasconst:
+                continue
+            if isinstance(instruction.argval, tuple):  # It handles two local variables.
+                read_names.update(instruction.argval)
+            elif _adds_constant(next_two):
+                counters.add(instruction.argval)
+            else:
+                read_names.add(instruction.argval)
+        return counters - read_names if read_names.isdisjoint(_REFLECTION) else set()
+
+
+@atexit.register
+def _close_watches() -> None:
+    """End the watches of runs that were never closed, before Python takes this module apart."""
+    for watch in list(_watches.values()):
+        watch.close()
+
+
+def _adds_constant(instructions: list[dis.Instruction]) -> bool:
+    """Return whether two instructions are the ``+= 1`` or ``-= 1`` of an assignment."""
+    match instructions:
+        case [constant, operation] if constant.opname in ("LOAD_SMALL_INT", "LOAD_CONST"):
+            return operation.opname == "BINARY_OP" and operation.argrepr in ("+=", "-=")
+    return False
+
+
+def _on_entry(code: CodeType, offset: int) -> object:
+    """Monitor the instructions of a function that a watched device calls, unless it is ours."""
+    if _is_engine_file(code.co_filename):
+        return sys.monitoring.DISABLE
+    scheduler = active_scheduler()
+    if scheduler is not None and scheduler in _watches and scheduler.current_owner() is not None:
+        sys.monitoring.set_local_events(_TOOL_ID, code, _EVENTS.INSTRUCTION)
+    return None
+
+
+def _on_instruction(code: CodeType, offset: int) -> None:
+    watch = _watches.get(active_scheduler())
+    if watch is not None:
+        watch.record(code, offset)
