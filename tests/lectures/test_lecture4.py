@@ -19,6 +19,7 @@ from tests.lectures.lecture04.ring import (
     RING,
     check_ring,
     has_own_late_joiner,
+    require_direct_handovers,
     require_heartbeats,
     require_message_driven_turns,
     require_newcomer_to_enter,
@@ -121,8 +122,8 @@ def test_the_largest_that_is_alive_leads(submission):
 
 # -- task 5 (bonus): a token ring that survives failures
 #
-# So that one slip costs one case, only the first case has two devices, and only the third crashes
-# device 0. Only the fourth needs the ring to work in `sync`, or while the last device is down.
+# So that one slip costs one case, only the first case has two devices, and only the third needs the
+# ring to outlive device 0. Only the fourth needs it to work in `sync`, or without the last device.
 
 
 @case(RING, bonus=True, points=1, task="5.1")
@@ -144,6 +145,7 @@ def test_the_ring_works_while_nobody_fails(submission):
 def test_the_ring_survives_a_failure(submission):
     """When a device fails, with or without the token, the others continue as a ring."""
     require_recovery(submission)
+    require_direct_handovers(submission)
     require_message_driven_turns(submission)
 
 
