@@ -200,6 +200,7 @@ def test_impatient_clients_do_no_harm(submission):
     lossy_runs = build_runs(submission, devices=(7,), seeds=3, network=lose_first_answers)
     must_retry = not submission.is_original
     lossy_runs.satisfy(who_asks_again_is_answered, "same_records", each=must_retry)
+    require_order_of_added_records(submission)
     require_real_copies(submission)
 
 
