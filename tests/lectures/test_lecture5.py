@@ -28,6 +28,7 @@ from tests.lectures.lecture05.runs import (
     has_payload_limit,
     require_attempt_at_fifo,
     require_edge_cases,
+    require_fifo_of_added_payloads,
     require_isis_order,
     require_order,
     require_overlap,
@@ -91,6 +92,7 @@ def test_the_total_order_is_fifo(submission):
     """FifoTOSEQMulticast: the one order of all devices keeps each sender's payloads in order."""
     submission = submission.or_improved("TOSEQMulticast")
     require_order(submission, "fifo")
+    require_fifo_of_added_payloads(submission)
     # FIFO order alone is easy: two provided classes have it, as does one that drops what is late.
     submission.runs(devices=(3,), seeds=1, mix=(), **LONG_DELAYS).satisfy(
         "total_order", NothingSkipped

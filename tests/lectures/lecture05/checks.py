@@ -209,6 +209,22 @@ class NothingSkipped(multicast.Multicast):
                 )
 
 
+class OneAtATime(multicast.Multicast):
+    """Property of applications that never put FIFO order to the test. It only chooses runs."""
+
+    name = "one_at_a_time"
+    sentence = "An application sends a payload only after its earlier ones are delivered somewhere."
+    vacuous = ("senders", "no application sends anything")
+
+    def on_call(self, event):
+        """Report a sender that has two payloads which no device has delivered."""
+        super().on_call(event)
+        senders = [sender for payload, sender in self.senders.items() if payload not in self.given]
+        if senders.count(event.device) > 1:
+            reason = f"device {event.device} has two payloads on their way"
+            self.violated(reason, event, about=about.event(event))
+
+
 class NoFixedTurns(multicast.Multicast):
     """Property that the order is not computed from indices: all first payloads, all second ones.
 

@@ -1,6 +1,8 @@
 """Chooses the runs for the suite of lecture 5, and has the steps that several cases share."""
 
 from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
 
 from emulators.api.lectures import Limits, multicast, textbook
 from emulators.api.suites import CouldNotRun, Failed
@@ -11,6 +13,7 @@ from tests.lectures.lecture05.checks import (
     MostIsDelivered,
     NoSequencer,
     NothingHeldBack,
+    OneAtATime,
     OrderOfArrival,
     one_number_per_message,
 )
@@ -184,6 +187,39 @@ def require_attempt_at_fifo(submission):
     except Failed as failure:
         if failure.check == textbook.Fifo.name:
             raise
+
+
+def require_fifo_of_added_payloads(submission):
+    """Make payloads compete in a file from the original course whose application never lets them.
+
+    That course does not say when the application sends. A correct program may rely on the form of
+    its own payloads, so nothing but the order counts in these runs.
+    """
+    if not submission.is_original:
+        return
+    runs = submission.with_seeds(3).runs(devices=(3,), latency=(0, 8), mix=(), **LONG_RUN)
+    if not runs.passes(OneAtATime, until_failure=True):
+        return
+    for config in runs.configs:
+        single_run = replace(runs, configs=[config], repair=add_payloads)
+        single_run.satisfy_only("fifo", "the grader has sent a second payload after each one")
+
+
+def add_payloads(devices):
+    """Make each application send a second payload right after each text: "2#1000" after "2#1".
+
+    Both calls come from the application's thread, so a `send` that blocks still keeps them apart.
+    """
+
+    def send_two(send, *arguments, **keywords):
+        result = send(*arguments, **keywords)
+        if len(arguments) == 1 and isinstance(arguments[0], str):
+            send(arguments[0] + "000", **keywords)
+        return result
+
+    for device in devices:
+        if hasattr(device, "send"):
+            device.send = partial(send_two, device.send)
 
 
 def choose_group_agreement(submission):
