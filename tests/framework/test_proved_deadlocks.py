@@ -120,10 +120,19 @@ def test_watching_counters_ends_with_the_run(run):
     assert sys.monitoring.get_tool(3) is None
 
 
-@pytest.mark.parametrize("words", [SEARCHES[1] + " --max-rounds 100", "explore --schedule 0"])
-def test_a_search_cannot_tell_about_a_long_wait_for_the_critical_section(run, words):
-    status, _ = run(words, "EntersVeryLate")
+def test_everyone_enters_does_not_hold_in_a_possible_deadlock(run):
+    _, report = run("--type sync --max-rounds 70 --check everyone_enters", "EntersLate")
+    assert outcomes(report)["everyone_enters"] == "cannot tell"
+
+
+def test_stress_cannot_tell_about_a_long_wait_for_the_critical_section(run):
+    status, _ = run(f"{SEARCHES[1]} --max-rounds 100", "EntersVeryLate")
     assert status == 3
+
+
+def test_a_schedule_with_a_long_wait_for_the_critical_section_violates_nothing(run):
+    status, _ = run("explore --schedule 0", "EntersVeryLate")
+    assert status == 0
 
 
 def test_idle_devices_need_not_be_readable(run):

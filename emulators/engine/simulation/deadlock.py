@@ -6,8 +6,8 @@ deterministic: if its variables have the same values at two times, and in betwee
 nothing, read no clock and drawn no number, then it will repeat itself forever. If its state cannot
 be read, nothing is claimed, and the detector's `doubt` says why.
 
-If requests for the critical section seem stuck, the proof begins at once, so that a short run has
-time for it, and it leaves out the counters that nothing reads.
+If requests for the critical section seem stuck, the proof does not wait for a further quiet period,
+so that a short run has time for it, and it leaves out the counters that nothing reads.
 """
 
 from __future__ import annotations
@@ -114,11 +114,12 @@ class DeadlockDetector:
             return None
         if self._unreadable is not None and run.transport.sent == self._sent_at_last_snapshot:
             return self._unreadable
-        has_reached_limit = run.scheduler.stop_reason in ("rounds", "time", "moves")
-        if has_reached_limit and self._wants_proof() and self._has_waited_in_vain():
+        requests = run.critical_section.requests
+        if requests is not None and self._wants_proof() and self._has_waited_in_vain():
+            waiting = phrases.devices(requests.waiting_devices)
             return (
-                f"the critical section was wanted and free for the last {QUIET_ROUNDS} rounds, "
-                "but the devices may still act"
+                f"{waiting} wanted the free critical section for the last {QUIET_ROUNDS} rounds, "
+                "but may still get in"
             )
         return None
 
@@ -176,18 +177,17 @@ class DeadlockDetector:
             if not serves(port.device)
         )
 
-    def is_stuck_at_limit(self) -> bool:
+    def is_guessed_by_old_rule(self) -> bool:
         """Return whether a limit has ended an old run that took stuck requests for a deadlock."""
-        run = self._run
-        has_reached_limit = run.scheduler.stop_reason in ("rounds", "time")
-        if not has_reached_limit or not run.old_rules.deadlock_may_be_guessed:
-            return False
-        return self._has_waited_in_vain() and self.may_stop()
+        may_guess = self._run.old_rules.deadlock_may_be_guessed
+        return may_guess and self._has_waited_in_vain() and self.may_stop()
 
     def _has_waited_in_vain(self) -> bool:
-        """Return whether requests to enter are stuck, and no failure or `todo` explains that."""
-        diagnostics = self._run.diagnostics
-        return not diagnostics.has_failed and not diagnostics.todos and self.has_stuck_requests()
+        """Return whether a limit has ended a run whose requests to enter are stuck."""
+        run = self._run
+        if run.diagnostics.has_failed or run.diagnostics.todos:
+            return False
+        return run.scheduler.stop_reason in ("rounds", "time") and self.has_stuck_requests()
 
     def _wants_proof(self) -> bool:
         """Return whether requests to enter will be stuck, unless a device breaks the silence."""

@@ -361,7 +361,7 @@ class Simulation(EmulatorStub):
         self.scheduler.run()
         self._check_invariants()
         ran_out_of_work = not self.scheduler.stop_reason  # even a normal end has a reason
-        is_stuck = ran_out_of_work or self.deadlock_detector.is_stuck_at_limit()
+        is_stuck = ran_out_of_work or self.deadlock_detector.is_guessed_by_old_rule()
         if is_stuck and self.lifecycle.waiting_locations():
             self.deadlock_detector.report()
 

@@ -38,7 +38,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 
 _USER_ACTION_KINDS = ("request", "timeout", "live", "end")
 """The actions that `UserActions` carries out."""
-_HARMLESS_ACTION_KINDS = ("pick", "delay", "swap", "cue", "request", "takeover")
+_OLD_HARMLESS_ACTIONS = ("pick", "delay", "swap", "cue", "request", "takeover")
 """After any other action, the runs of old recordings looked for no repeating states."""
 
 
@@ -346,7 +346,7 @@ class SteppingEmulator(Simulation):
         self.ended = True
         if self.diagnostics.message_limit_sender is not None:
             self.steps += 1  # The limit has stopped the sender before its last send was counted.
-        is_stuck = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
+        is_stuck = self.detects_deadlock and self.deadlock_detector.is_guessed_by_old_rule()
         ran_out_of_work = not self.scheduler.stop_reason and not self.diagnostics.has_failed
         if ran_out_of_work and self._awaits_requests():
             is_stuck = self.deadlock_detector.has_stuck_device(awaits_user=True)
@@ -485,7 +485,7 @@ class SteppingEmulator(Simulation):
             self._picker.forget(action.subject)  # that message can no longer be the next one
         elif self.picked_serial and not self.old_rules.paused_device_may_go_on:
             self._picker.forget_if_blocked()
-        if self.old_rules.deadlock_may_be_guessed and action.kind not in _HARMLESS_ACTION_KINDS:
+        if self.old_rules.deadlock_may_be_guessed and action.kind not in _OLD_HARMLESS_ACTIONS:
             self.detects_deadlock = False
 
     def _dispatch(self, action: Action) -> None:
@@ -627,7 +627,7 @@ class SteppingEmulator(Simulation):
     def stop_device(self, port: Port) -> None:
         """Crash a device because a schedule says so. Its messages stay in transit."""
         self.lifecycle.crash_and_continue(port)
-        self.detects_deadlock = False  # the others are not to blame if they now wait forever
+        self.detects_deadlock = False  # The search decides whether the others may now wait forever.
 
     def leave_round(self, port: Port) -> None:
         """Remove a crashing device from the round, and forget a message that was picked for it."""

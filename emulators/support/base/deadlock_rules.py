@@ -15,7 +15,7 @@ QUIET_ROUNDS = 50
 """After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
 QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
-UNPROVED_HINT = "let a waiting device keep its state unchanged, in plain values such as lists"
+UNPROVED_HINT = "allow a longer run, and keep a waiting device's state constant and in plain values"
 
 
 def describe_unreadable(device: int, part: str) -> str:

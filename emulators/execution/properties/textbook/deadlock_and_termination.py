@@ -33,7 +33,7 @@ class Deadlock(Property):
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they draw random numbers, read the clock or set
     timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. Nor can it
-    while they count, unless they wait for the critical section and nothing reads the counter. The
+    while they count, unless they wait for the critical section and only `+=` reads the counter. The
     verdict says that deadlock was not checked if the state of a device cannot be read, as with
     `itertools.cycle`, or if a free critical section was wanted for the last 50 silent rounds. If no
     device sends a message or asks to enter the critical section, there is nothing to check.
@@ -103,6 +103,7 @@ class Deadlock(Property):
         is_proved = run.deadlocked or (run.standstill and run.is_stuck)
         quiet_ticks = NEVER if is_proved else run.time - self._last_activity
         is_stuck = are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks)
+        # Only a simulation has old rules, which are no part of the published `RunView`.
         may_guess = getattr(run, "old_rules", NO_OLD_RULES).deadlock_may_be_guessed
         if is_stuck and (is_proved or may_guess):
             waiting = sorted(self.waiting)

@@ -14,6 +14,8 @@ from emulators.engine.events.model import AnyEvent, RawEvent
 from emulators.execution.properties import subjects as about
 from emulators.execution.properties.property import Property
 from emulators.execution.properties.slowest_message import longest_transit_time
+from emulators.support.base.cannot_tell import CannotTell
+from emulators.support.base.deadlock_rules import UNPROVED_HINT
 from emulators.support.base.time_units import ROUND
 
 if TYPE_CHECKING:
@@ -192,6 +194,8 @@ class EveryoneEnters(WaitingProperty):
                     about=about.device(device),
                 )
             self._check_deadline(request, run.time, outcome="is not inside when the run ends,")
+        if self._open_requests and self.violation is None and run.deadlock_doubt:
+            raise CannotTell(run.deadlock_doubt, UNPROVED_HINT)
 
     def looked_at(self) -> str:
         """Return a summary of how many requests were granted, and how many still had time."""

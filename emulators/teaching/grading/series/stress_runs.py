@@ -131,6 +131,8 @@ class Stress:
         """
         models = self._build_models(properties)
         tally = self._perform_all_runs(models)
+        if tally.deadlock_doubt and (not properties or "deadlock" in properties):
+            raise CannotTell(tally.deadlock_doubt, UNPROVED_HINT)
 
         case = self.plain.case
         if tally.todos and case is not None and case.parts:
@@ -194,9 +196,6 @@ class Stress:
             if defect is not None and not (defect.is_deadlock and simulation.properties):
                 failure = FoundFailure(run_number, model, trial.config, defect.signature)
                 raise self._blame(failure, defect, simulation.sent, runner)
-            names = [guard.name for guard in simulation.properties]
-            if simulation.deadlock_doubt and (not names or "deadlock" in names):
-                raise CannotTell(simulation.deadlock_doubt, UNPROVED_HINT)
             if long_runs is None or simulation.timing.has_own_clocks:
                 continue
             # Under faults that the algorithm does not claim to survive, an endless run is normal.
@@ -212,14 +211,14 @@ class Stress:
     ) -> None:
         """Perform the remaining runs with lower limits, and add them to `tally` while they pass.
 
-        The first run that fails is not counted, so the caller repeats it with its full limits.
+        The first that does not is left uncounted, so the caller repeats it with its full limits.
         """
         models = [
             replace(model, config=long_runs.lower_limits(model.config)) for model in runner.models
         ]
         while tally.runs < self.runs and not tally.todos:
             result = runner.run_series(Series(models, SEED, offset=self.first + tally.runs, runs=1))
-            if result.failure is not None:
+            if result.failure is not None or result.tally.deadlock_doubt:
                 return
             tally.add(result.tally)
             self.plain.coverage.note(LOWER_LIMITS_NOTE)
