@@ -115,6 +115,13 @@ def test_a_counter_that_is_read_counts_as_state(run, where):
     assert (status, report["ended"]) == (0, "done")
 
 
+@pytest.mark.parametrize("algorithm", ["CountsInVain", "ReadsCounter", "ReadsLocalCounter"])
+def test_a_run_with_counters_can_be_explained(algorithm):
+    program = ("--file", PROGRAM, "--algorithm", algorithm, "--devices", 2, "--seed", 1)
+    answer = command(*program, "--type", "sync", "--max-rounds", 100, "--check", "termination")
+    assert "Turn by turn" in answer.out + answer.err
+
+
 def test_watching_counters_ends_with_the_run(run):
     run("--type sync --max-rounds 100", "ReadsCounter")
     assert sys.monitoring.get_tool(3) is None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dis
 import re
 import sys
 from collections.abc import Callable, Hashable, Iterator
@@ -31,6 +32,12 @@ def _select_hook_variables(names: tuple[str, ...]) -> list[str]:
 
 def _hook_variables(code: CodeType) -> list[str]:
     return _select_hook_variables(code.co_varnames + code.co_cellvars + code.co_freevars)
+
+
+def is_hook_instruction(code: CodeType, instruction: dis.Instruction) -> bool:
+    """Return whether the tracer has added an instruction. Then it spans no text of the source."""
+    positions = instruction.positions
+    return bool(_hook_variables(code)) and positions is not None and positions.end_col_offset == 0
 
 
 def local_variables(frame: FrameType) -> dict[str, Any]:

@@ -18,6 +18,7 @@ from functools import cache
 from types import CodeType
 
 from emulators.engine.inspection.code_analysis import analysis_of
+from emulators.engine.inspection.frames import is_hook_instruction
 from emulators.engine.kernel.scheduler import Scheduler, active_scheduler
 from emulators.support.base.source_locations import is_engine_file
 
@@ -99,10 +100,11 @@ class CounterWatch:
             if "LOAD" not in instruction.opname or instruction.opcode in dis.hasconst:
                 continue
             if isinstance(instruction.argval, tuple):  # It handles two local variables.
-                read_names.update(instruction.argval)
+                stores_first = instruction.opname.startswith("STORE")
+                read_names.update(instruction.argval[1:] if stores_first else instruction.argval)
             elif _adds_constant(next_two):
                 counters.add(instruction.argval)
-            else:
+            elif not is_hook_instruction(code, instruction):  # A traced run has to end alike.
                 read_names.add(instruction.argval)
         return counters - read_names if read_names.isdisjoint(_REFLECTION) else set()
 

@@ -220,6 +220,15 @@ class ReadsCounterInLoop(WorkerDevice):
                 return self.do_work()
 
 
+class ReadsLocalCounter(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        rounds = 0
+        while rounds < ROUNDS:
+            rounds += 1
+            self.medium.wait_for_next_round()
+
+
 class ReadsCounterByName(CountsInVain):
     def is_due(self):
         return vars(self).get("rounds", 0) > ROUNDS * (1 + self.index)
