@@ -109,7 +109,7 @@ def test_stuck_requests_are_proved_in_a_short_run(run, words, algorithm):
     assert (status, report["verdict"]["text"].split()[0]) == (1, "Deadlock:")
 
 
-@pytest.mark.parametrize("where", ["", "InLoop", "ByName", "ByGetter", "InHook"])
+@pytest.mark.parametrize("where", ["", "InLoop", "Again", "ByName", "ByGetter", "InHook"])
 def test_a_counter_that_is_read_counts_as_state(run, where):
     status, report = run("--type sync", f"ReadsCounter{where}")
     assert (status, report["ended"]) == (0, "done")
@@ -120,6 +120,22 @@ def test_a_run_with_counters_can_be_explained(algorithm):
     program = ("--file", PROGRAM, "--algorithm", algorithm, "--devices", 2, "--seed", 1)
     answer = command(*program, "--type", "sync", "--max-rounds", 100, "--check", "termination")
     assert "Turn by turn" in answer.out + answer.err
+
+
+@pytest.mark.slow
+def test_a_counting_deadlock_of_many_devices_is_proved_and_explained():
+    answer = command("--lecture", 16, "--algorithm", "Maekawa", "--devices", 100, "--seed", 1)
+    assert (answer.status, "Turn by turn" in answer.out + answer.err) == (1, True)
+
+
+def test_interleaved_runs_each_see_a_read_counter():
+    config = RunConfig(-1, "ReadsCounter", "stepping", 2, 1, PROGRAM, synchronous=True)
+    with closing(in_steps(config)[1]) as first, closing(in_steps(config)[1]) as second:
+        first.act("live")
+        first.go_to(first.position + 5)
+        second.finish()
+        first.finish()
+        assert (first.emulator.deadlocked, second.emulator.deadlocked) == (False, False)
 
 
 def test_watching_counters_ends_with_the_run(run):

@@ -25,8 +25,6 @@ from emulators.support.base.source_locations import is_engine_file
 _TOOL_ID = 3
 """An identifier for `sys.monitoring` that debuggers, profilers and the website do not use."""
 _EVENTS = sys.monitoring.events
-_MAX_INSTRUCTIONS = 200_000
-"""After these, a watch gives up, because monitored code is slow."""
 _REFLECTION = frozenset(
     {"getattr", "attrgetter", "vars", "locals", "eval", "exec", "f_locals", "format", "format_map"}
     | {"dump", "dumps", "__dict__", "__getattribute__", "__setattr__", "__reduce_ex__"}
@@ -48,7 +46,6 @@ class CounterWatch:
     def __init__(self, scheduler: Scheduler, is_silent: Callable[[], bool]) -> None:
         self._scheduler = scheduler
         self._is_silent = is_silent
-        self._instructions_left = _MAX_INSTRUCTIONS
         # The keys have the `id` of the code, which itself takes long to hash, and an offset.
         self._executed: dict[tuple[int, int], CodeType] = {}
         with _lock:
@@ -59,6 +56,7 @@ class CounterWatch:
                 sys.monitoring.register_callback(_TOOL_ID, _EVENTS.INSTRUCTION, _on_instruction)
                 sys.monitoring.set_events(_TOOL_ID, _EVENTS.PY_START | _EVENTS.PY_RESUME)
             _watches[scheduler] = self
+            sys.monitoring.restart_events()  # An earlier watch has disabled what it had seen.
 
         for task in scheduler.tasks:  # Their suspended functions go on without being entered.
             frames = [] if task.coroutine is None else task.coroutine.frames()
@@ -79,13 +77,15 @@ class CounterWatch:
                 if not _watches:
                     sys.monitoring.free_tool_id(_TOOL_ID)
 
-    def record(self, code: CodeType, offset: int) -> None:
-        """Note an instruction, unless it runs for a property or a view, which change nothing."""
-        if not self._is_silent() or self._instructions_left == 0:
+    def record(self, code: CodeType, offset: int) -> bool:
+        """Note an instruction if a device executes it, and return whether it was noted."""
+        if not self._is_silent():
             self.close()
-        elif self._scheduler.current_owner() is not None:
-            self._executed[id(code), offset] = code
-            self._instructions_left -= 1
+            return False
+        if self._scheduler.current_owner() is None:  # A property or a view changes nothing.
+            return False
+        self._executed[id(code), offset] = code
+        return True
 
     def unread_counters(self) -> set[str]:
         """Return the variables and attributes that were read only to add a constant to them."""
@@ -134,7 +134,9 @@ def _on_entry(code: CodeType, offset: int) -> object:
     return None
 
 
-def _on_instruction(code: CodeType, offset: int) -> None:
+def _on_instruction(code: CodeType, offset: int) -> object:
+    """Note an instruction. Then let it run at full speed, unless another watch has to see it."""
     watch = _watches.get(active_scheduler())
-    if watch is not None:
-        watch.record(code, offset)
+    if watch is not None and watch.record(code, offset) and len(_watches) == 1:
+        return sys.monitoring.DISABLE
+    return None

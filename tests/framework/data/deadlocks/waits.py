@@ -229,6 +229,20 @@ class ReadsLocalCounter(WorkerDevice):
             self.medium.wait_for_next_round()
 
 
+class ReadsCounterAgain(WorkerDevice):
+    """Its second silence executes only code that the watch of the first one has seen."""
+
+    def run(self):
+        self.rounds = 0
+        self.medium.wait_for_next_round()
+        for turn in (1, 2):
+            self.ask_to_work()
+            while self.rounds < turn * ROUNDS + 10 * self.index:
+                self.rounds += 1
+                self.medium.wait_for_next_round()
+            self.do_work()
+
+
 class ReadsCounterByName(CountsInVain):
     def is_due(self):
         return vars(self).get("rounds", 0) > ROUNDS * (1 + self.index)
