@@ -109,13 +109,17 @@ def test_stuck_requests_are_proved_in_a_short_run(run, words, algorithm):
     assert (status, report["verdict"]["text"].split()[0]) == (1, "Deadlock:")
 
 
-@pytest.mark.parametrize("where", ["", "InLoop", "Again", "ByName", "ByGetter", "InHook"])
+@pytest.mark.parametrize(
+    "where", ["", "InLoop", "Again", "AfterSend", "ByName", "ByGetter", "InHook"]
+)
 def test_a_counter_that_is_read_counts_as_state(run, where):
     status, report = run("--type sync", f"ReadsCounter{where}")
     assert (status, report["ended"]) == (0, "done")
 
 
-@pytest.mark.parametrize("algorithm", ["CountsInVain", "ReadsCounter", "ReadsLocalCounter"])
+@pytest.mark.parametrize(
+    "algorithm", ["CountsInVain", "CountsOnOneLine", "ReadsCounter", "ReadsLocalCounter"]
+)
 def test_a_run_with_counters_can_be_explained(algorithm):
     program = ("--file", PROGRAM, "--algorithm", algorithm, "--devices", 2, "--seed", 1)
     answer = command(*program, "--type", "sync", "--max-rounds", 100, "--check", "termination")
@@ -148,14 +152,10 @@ def test_everyone_enters_does_not_hold_in_a_possible_deadlock(run):
     assert outcomes(report)["everyone_enters"] == "cannot tell"
 
 
-def test_stress_cannot_tell_about_a_long_wait_for_the_critical_section(run):
-    status, _ = run(f"{SEARCHES[1]} --max-rounds 100", "EntersVeryLate")
+@pytest.mark.parametrize("words", [f"{SEARCHES[1]} --max-rounds 100", "explore --schedule 0"])
+def test_a_search_cannot_tell_about_a_long_wait_for_the_critical_section(run, words):
+    status, _ = run(words, "EntersVeryLate")
     assert status == 3
-
-
-def test_a_schedule_with_a_long_wait_for_the_critical_section_violates_nothing(run):
-    status, _ = run("explore --schedule 0", "EntersVeryLate")
-    assert status == 0
 
 
 def test_idle_devices_need_not_be_readable(run):

@@ -67,6 +67,7 @@ if TYPE_CHECKING:
 _SNAPSHOT_GAP = ticks(0.2)
 """The least number of ticks between two snapshots that are compared."""
 _MAX_DESCRIBED_WAITS = 20
+_TIME_LIMITS = ("rounds", "time")
 
 _WaitingDevices = dict[tuple[str, SourceLocation | None], list[int]]
 """The indices of waiting devices, grouped by what they wait for and the line at which they wait."""
@@ -88,6 +89,8 @@ class DeadlockDetector:
         self.may_stop: Callable[[], bool] = lambda: True
         """Returns whether a deadlock may be reported now. A replay replaces this function, so that
         it reports one only where its recording has a failure."""
+        self.is_schedule_fair = False
+        """Whether the devices take turns, so that a limit on moves is as good as one on time."""
         self.standstill = False
         """Whether all devices were found to wait forever, be it in a deadlock or as servers."""
         self.is_stuck = False
@@ -115,7 +118,8 @@ class DeadlockDetector:
         if self._unreadable is not None and run.transport.sent == self._sent_at_last_snapshot:
             return self._unreadable
         requests = run.critical_section.requests
-        if requests is not None and self._wants_proof() and self._has_waited_in_vain():
+        limits = (*_TIME_LIMITS, "moves") if self.is_schedule_fair else _TIME_LIMITS
+        if requests is not None and self._wants_proof() and self._has_waited_in_vain(limits):
             waiting = phrases.devices(requests.waiting_devices)
             return (
                 f"{waiting} wanted the free critical section for the last {QUIET_ROUNDS} rounds, "
@@ -180,14 +184,14 @@ class DeadlockDetector:
     def is_guessed_by_old_rule(self) -> bool:
         """Return whether a limit has ended an old run that took stuck requests for a deadlock."""
         may_guess = self._run.old_rules.deadlock_may_be_guessed
-        return may_guess and self._has_waited_in_vain() and self.may_stop()
+        return may_guess and self._has_waited_in_vain(_TIME_LIMITS) and self.may_stop()
 
-    def _has_waited_in_vain(self) -> bool:
-        """Return whether a limit has ended a run whose requests to enter are stuck."""
+    def _has_waited_in_vain(self, limits: tuple[str, ...]) -> bool:
+        """Return whether one of the `limits` has ended a run whose requests to enter are stuck."""
         run = self._run
         if run.diagnostics.has_failed or run.diagnostics.todos:
             return False
-        return run.scheduler.stop_reason in ("rounds", "time") and self.has_stuck_requests()
+        return run.scheduler.stop_reason in limits and self.has_stuck_requests()
 
     def _wants_proof(self) -> bool:
         """Return whether requests to enter will be stuck, unless a device breaks the silence."""

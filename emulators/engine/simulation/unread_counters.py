@@ -38,9 +38,11 @@ _is_engine_file = cache(is_engine_file)
 
 
 class CounterWatch:
-    """Collects the instructions that the devices of a run execute, for as long as it `is_silent`.
+    """Collects the instructions that the devices of a run execute during one silence.
 
-    Create it outside every task: a sandbox does not let a program monitor code.
+    Each is monitored only once. The watch is void once `is_silent` returns False, and closes itself
+    at the next new instruction. Create it outside every task: a sandbox does not let a program
+    monitor code.
     """
 
     def __init__(self, scheduler: Scheduler, is_silent: Callable[[], bool]) -> None:
@@ -58,10 +60,13 @@ class CounterWatch:
             _watches[scheduler] = self
             sys.monitoring.restart_events()  # An earlier watch has disabled what it had seen.
 
-        for task in scheduler.tasks:  # Their suspended functions go on without being entered.
+        # All of that takes effect when a function is entered, and a suspended one just goes on.
+        # Switching its events off and on enables all its instructions at once.
+        for task in scheduler.tasks:
             frames = [] if task.coroutine is None else task.coroutine.frames()
             for frame in frames:
                 if not _is_engine_file(frame.f_code.co_filename):
+                    sys.monitoring.set_local_events(_TOOL_ID, frame.f_code, _EVENTS.NO_EVENTS)
                     sys.monitoring.set_local_events(_TOOL_ID, frame.f_code, _EVENTS.INSTRUCTION)
 
     @property
@@ -97,15 +102,10 @@ class CounterWatch:
             instruction, *next_two = analysis.instructions[index : index + 3]
             if instruction.opname == "MATCH_CLASS":  # Its names are not in the instruction.
                 return set()
-            if "LOAD" not in instruction.opname or instruction.opcode in dis.hasconst:
-                continue
-            if isinstance(instruction.argval, tuple):  # It handles two local variables.
-                stores_first = instruction.opname.startswith("STORE")
-                read_names.update(instruction.argval[1:] if stores_first else instruction.argval)
-            elif _adds_constant(next_two):
-                counters.add(instruction.argval)
-            elif not is_hook_instruction(code, instruction):  # A traced run has to end alike.
-                read_names.add(instruction.argval)
+            names = _list_loaded_names(code, instruction)
+            if names and _adds_constant(next_two):
+                counters.add(names.pop())
+            read_names.update(names)
         return counters - read_names if read_names.isdisjoint(_REFLECTION) else set()
 
 
@@ -114,6 +114,19 @@ def _close_watches() -> None:
     """End the watches of runs that were never closed, before Python takes this module apart."""
     for watch in list(_watches.values()):
         watch.close()
+
+
+def _list_loaded_names(code: CodeType, instruction: dis.Instruction) -> list[str]:
+    """Return the variables or the attribute that an instruction reads for the program."""
+    if "LOAD" not in instruction.opname or instruction.opcode in dis.hasconst:
+        return []
+    if instruction.opname == "STORE_FAST_LOAD_FAST":
+        _stored, loaded = instruction.argval
+        return [loaded]
+    if is_hook_instruction(code, instruction):  # A traced run has to end as the plain one does.
+        return []
+    loads_two = isinstance(instruction.argval, tuple)
+    return list(instruction.argval) if loads_two else [instruction.argval]
 
 
 def _adds_constant(instructions: list[dis.Instruction]) -> bool:

@@ -141,7 +141,8 @@ class EveryoneEnters(WaitingProperty):
     a fixed number of rounds instead.
 
     If the run ends before a request's deadline, there is no violation, unless the run is
-    deadlocked. A device that crashes or terminates no longer counts as waiting.
+    deadlocked. If deadlock was not checked, the property cannot tell. A device that crashes or
+    terminates no longer counts as waiting.
     """
 
     name = "everyone_enters"

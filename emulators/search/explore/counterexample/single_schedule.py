@@ -54,6 +54,7 @@ class FairReplayPolicy(ReplayPolicy):
         """
         if self._standstill_detector is None:
             self._standstill_detector = StandstillDetector(self.emulator.timing)
+            self.emulator.deadlock_detector.is_schedule_fair = True
         self._standstill_detector.check()
 
         candidates = [action for action in menu if action.kind not in FAULT_STEP_KINDS]

@@ -243,6 +243,37 @@ class ReadsCounterAgain(WorkerDevice):
             self.do_work()
 
 
+class ReadsCounterAfterSend(WorkerDevice):
+    """It breaks its first silence without any instruction that it has not executed before."""
+
+    def run(self):
+        self.rounds = 0
+        self.ask_to_work()
+        while self.rounds < 2 * ROUNDS + 10 * self.index:
+            self.count()
+            outbox = [MessageStub(self.index, 1 - self.index)] * (self.rounds == 100)
+            list(map(self.medium.send, outbox))
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()
+        self.do_work()
+
+    def count(self):
+        self.rounds += 1
+
+
+class CountsOnOneLine(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        self.rounds, polls = 0, 0
+        while True:
+            for _ in range(2): polls += 1  # fmt: skip  # noqa: E701
+            self.count()
+            self.medium.wait_for_next_round()
+
+    def count(self, rounds=1, other=2):
+        self.rounds += 1
+
+
 class ReadsCounterByName(CountsInVain):
     def is_due(self):
         return vars(self).get("rounds", 0) > ROUNDS * (1 + self.index)
