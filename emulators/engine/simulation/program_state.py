@@ -21,6 +21,7 @@ import types
 from collections.abc import Collection, Mapping
 from functools import lru_cache
 from types import (
+    BuiltinFunctionType,
     CellType,
     CodeType,
     FrameType,
@@ -29,6 +30,7 @@ from types import (
     GetSetDescriptorType,
     MappingProxyType,
     MemberDescriptorType,
+    MethodDescriptorType,
     ModuleType,
 )
 from typing import Any
@@ -47,6 +49,7 @@ from emulators.engine.inspection.value_stack import loop_iterators
 from emulators.engine.kernel.scheduler import Scheduler, Task
 from emulators.engine.simulation.port import Port
 from emulators.engine.simulation.transport import Transport
+from emulators.engine.simulation.unread_counters import REFLECTION
 from emulators.Medium import Medium
 from emulators.support.base.deadlock_rules import describe_unreadable
 from emulators.support.base.source_locations import is_engine_file, is_program_file
@@ -171,8 +174,8 @@ class _StatePickler(pickle.Pickler):
         if is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
             # Its `__getstate__` might leave some of the attributes out.
             return cls, self._without_counters(attributes_of(value))
-        if cls is operator.attrgetter and self._unread_counters:
-            raise NotComparable("an attrgetter, which may read a counter")
+        if self._unread_counters and _is_reflection(value):
+            raise NotComparable("a stored function such as getattr, which may read a counter")
         return _read_built_in(value)
 
     def _read_function(self, function: FunctionType) -> object:
@@ -203,6 +206,13 @@ def _read_built_in(value: Any) -> object:
     if issubclass(cls, _VIEW_TYPES):
         return dict(value.mapping)
     return NotImplemented
+
+
+def _is_reflection(value: Any) -> bool:
+    """Return whether calling a value may read an attribute that no instruction names."""
+    if type(value) in (BuiltinFunctionType, MethodDescriptorType):
+        return value.__name__ in REFLECTION
+    return type(value) is operator.attrgetter
 
 
 def _is_output_file(value: Any) -> bool:

@@ -25,7 +25,7 @@ from emulators.support.base.source_locations import is_engine_file
 _TOOL_ID = 3
 """An identifier for `sys.monitoring` that debuggers, profilers and the website do not use."""
 _EVENTS = sys.monitoring.events
-_REFLECTION = frozenset(
+REFLECTION = frozenset(
     {"getattr", "attrgetter", "vars", "locals", "eval", "exec", "f_locals", "format", "format_map"}
     | {"dump", "dumps", "__dict__", "__getattribute__", "__setattr__", "__reduce_ex__"}
 )
@@ -55,8 +55,10 @@ class CounterWatch:
                 sys.monitoring.use_tool_id(_TOOL_ID, __name__)
                 sys.monitoring.register_callback(_TOOL_ID, _EVENTS.PY_START, _on_entry)
                 sys.monitoring.register_callback(_TOOL_ID, _EVENTS.PY_RESUME, _on_entry)
+                sys.monitoring.register_callback(_TOOL_ID, _EVENTS.PY_THROW, _on_throw)
                 sys.monitoring.register_callback(_TOOL_ID, _EVENTS.INSTRUCTION, _on_instruction)
-                sys.monitoring.set_events(_TOOL_ID, _EVENTS.PY_START | _EVENTS.PY_RESUME)
+                entries = _EVENTS.PY_START | _EVENTS.PY_RESUME | _EVENTS.PY_THROW
+                sys.monitoring.set_events(_TOOL_ID, entries)
             _watches[scheduler] = self
             sys.monitoring.restart_events()  # An earlier watch has disabled what it had seen.
 
@@ -106,7 +108,7 @@ class CounterWatch:
             if names and _adds_constant(next_two):
                 counters.add(names.pop())
             read_names.update(names)
-        return counters - read_names if read_names.isdisjoint(_REFLECTION) else set()
+        return counters - read_names if read_names.isdisjoint(REFLECTION) else set()
 
 
 @atexit.register
@@ -145,6 +147,11 @@ def _on_entry(code: CodeType, offset: int) -> object:
     if scheduler is not None and scheduler in _watches and scheduler.current_owner() is not None:
         sys.monitoring.set_local_events(_TOOL_ID, code, _EVENTS.INSTRUCTION)
     return None
+
+
+def _on_throw(code: CodeType, offset: int, error: BaseException) -> None:
+    """Handle the entry into a generator by an exception, which cannot be disabled."""
+    _on_entry(code, offset)
 
 
 def _on_instruction(code: CodeType, offset: int) -> object:

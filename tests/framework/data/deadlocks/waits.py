@@ -288,6 +288,33 @@ class ReadsCounterByGetter(CountsInVain):
         return self.get_rounds(self) > ROUNDS * (1 + self.index)
 
 
+class ReadsCounterByFormat(CountsInVain):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.show = "{0.rounds}".format
+
+    def is_due(self):
+        return int(self.show(self)) > ROUNDS * (1 + self.index)
+
+
+class ReadsCounterOnThrow(CountsInVain):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.answers = self.answer()
+        next(self.answers)
+
+    def answer(self):
+        is_due = False
+        while True:
+            try:
+                yield is_due
+            except TimeoutError:
+                is_due = self.rounds > ROUNDS * (1 + self.index)
+
+    def is_due(self):
+        return self.answers.throw(TimeoutError)
+
+
 class ReadsCounterInHook(CountsInVain):
     is_late = False
 
