@@ -102,7 +102,7 @@ def test_a_long_wait_for_the_critical_section_is_no_deadlock_at_a_limit(run, wor
     assert (report["failures"], outcomes(report)) == ([], {"deadlock": "not judged"})
 
 
-@pytest.mark.parametrize("algorithm", ["NeverEnters", "CountsInVain"])
+@pytest.mark.parametrize("algorithm", ["NeverEnters", "CountsInVain", "CountsWithHandlers"])
 @pytest.mark.parametrize("words", ["--type sync --max-rounds 70", "--type async --max-time 8"])
 def test_stuck_requests_are_proved_in_a_short_run(run, words, algorithm):
     status, report = run(words, algorithm)

@@ -21,7 +21,6 @@ import types
 from collections.abc import Collection, Mapping
 from functools import lru_cache
 from types import (
-    BuiltinFunctionType,
     CellType,
     CodeType,
     FrameType,
@@ -30,7 +29,7 @@ from types import (
     GetSetDescriptorType,
     MappingProxyType,
     MemberDescriptorType,
-    MethodDescriptorType,
+    MethodType,
     ModuleType,
 )
 from typing import Any
@@ -62,6 +61,8 @@ _STATELESS_TYPES = (
     type(vars(abc.ABC)["_abc_impl"]),  # the caches of an abstract class
     *((vars(types)["LazyImportType"],) if sys.version_info >= (3, 15) else ()),
 )
+_BOUND_C_METHOD_TYPES = (types.BuiltinMethodType, types.MethodWrapperType)
+_UNBOUND_C_METHOD_TYPES = (types.MethodDescriptorType, types.WrapperDescriptorType)
 _CACHED_FUNCTION_TYPE = type(lru_cache(int))
 _VIEW_TYPES: tuple[type[Any], ...] = (type({}.keys()), type({}.values()), type({}.items()))
 
@@ -175,7 +176,8 @@ class _StatePickler(pickle.Pickler):
             # Its `__getstate__` might leave some of the attributes out.
             return cls, self._without_counters(attributes_of(value))
         if self._unread_counters and _is_reflection(value):
-            raise NotComparable("a stored function such as getattr, which may read a counter")
+            name = getattr(value, "__name__", cls.__name__)
+            raise NotComparable(f"a stored {name}, which may read a counter")
         return _read_built_in(value)
 
     def _read_function(self, function: FunctionType) -> object:
@@ -195,6 +197,13 @@ def _read_built_in(value: Any) -> object:
             return [value.cell_contents]
         except ValueError:  # The variable has no value yet.
             return []
+    # For a method, `pickle` would write a call of `getattr`, which looks like reflection.
+    if cls is MethodType:
+        return value.__self__, value.__func__
+    if cls in _BOUND_C_METHOD_TYPES and not isinstance(value.__self__, ModuleType):
+        return value.__self__, value.__name__
+    if cls in _UNBOUND_C_METHOD_TYPES:
+        return value.__objclass__, value.__name__
     if cls is property:
         return value.fget, value.fset, value.fdel
     if cls in (staticmethod, classmethod, _CACHED_FUNCTION_TYPE):
@@ -210,9 +219,9 @@ def _read_built_in(value: Any) -> object:
 
 def _is_reflection(value: Any) -> bool:
     """Return whether calling a value may read an attribute that no instruction names."""
-    if type(value) in (BuiltinFunctionType, MethodDescriptorType):
+    if type(value) in _BOUND_C_METHOD_TYPES + _UNBOUND_C_METHOD_TYPES:
         return value.__name__ in REFLECTION
-    return type(value) is operator.attrgetter
+    return type(value) in (operator.attrgetter, operator.methodcaller)
 
 
 def _is_output_file(value: Any) -> bool:

@@ -150,7 +150,7 @@ def _on_entry(code: CodeType, offset: int) -> object:
 
 
 def _on_throw(code: CodeType, offset: int, error: BaseException) -> None:
-    """Handle the entry into a generator by an exception, which cannot be disabled."""
+    """Handle `throw` into a generator. Python does not let us disable this event."""
     _on_entry(code, offset)
 
 

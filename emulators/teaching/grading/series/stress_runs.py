@@ -13,6 +13,7 @@ from functools import partial
 from emulators.engine.simulation.faults.adversary import Adversary
 from emulators.engine.simulation.watchdog import strict_watchdog
 from emulators.execution.properties.mistakes import PropertyMistake
+from emulators.execution.runs.config import NO_CHECKS
 from emulators.execution.runs.failure_model import FailureModel
 from emulators.search.stress.counterexamples import shrink_failure
 from emulators.search.stress.model import resolve_check_names
@@ -131,7 +132,8 @@ class Stress:
         """
         models = self._build_models(properties)
         tally = self._perform_all_runs(models)
-        if tally.deadlock_doubt and (not properties or "deadlock" in properties):
+        minds_deadlock = "deadlock" in properties or properties in ((), (NO_CHECKS,))
+        if tally.deadlock_doubt and minds_deadlock:
             raise CannotTell(tally.deadlock_doubt, UNPROVED_HINT)
 
         case = self.plain.case

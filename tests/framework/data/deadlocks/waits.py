@@ -204,6 +204,12 @@ class CountsInVain(WorkerDevice):
         return {"values": {"rounds": self.rounds}}
 
 
+class CountsWithHandlers(CountsInVain):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.handlers = [self.is_due, self.medium.send, [].append, str.lower, len, random.random]
+
+
 class ReadsCounter(CountsInVain):
     def is_due(self):
         return self.rounds > ROUNDS * (1 + self.index)
