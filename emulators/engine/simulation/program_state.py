@@ -200,8 +200,8 @@ def _read_built_in(value: Any) -> object:
     # For a method, `pickle` would write a call of `getattr`, which looks like reflection.
     if cls is MethodType:
         return value.__self__, value.__func__
-    if cls in _BOUND_C_METHOD_TYPES and not isinstance(value.__self__, ModuleType):
-        return value.__self__, value.__name__
+    if issubclass(cls, _BOUND_C_METHOD_TYPES) and not isinstance(value.__self__, ModuleType):
+        return value.__self__, value.__qualname__
     if cls in _UNBOUND_C_METHOD_TYPES:
         return value.__objclass__, value.__name__
     if cls is property:
@@ -219,7 +219,7 @@ def _read_built_in(value: Any) -> object:
 
 def _is_reflection(value: Any) -> bool:
     """Return whether calling a value may read an attribute that no instruction names."""
-    if type(value) in _BOUND_C_METHOD_TYPES + _UNBOUND_C_METHOD_TYPES:
+    if issubclass(type(value), _BOUND_C_METHOD_TYPES + _UNBOUND_C_METHOD_TYPES):
         return value.__name__ in REFLECTION
     return type(value) in (operator.attrgetter, operator.methodcaller)
 

@@ -6,6 +6,7 @@ import functools
 import itertools
 import operator
 import random
+import re
 import threading
 
 from emulators.api.students import Device, MessageStub, WorkerDevice
@@ -208,6 +209,7 @@ class CountsWithHandlers(CountsInVain):
     def __init__(self, *arguments):
         super().__init__(*arguments)
         self.handlers = [self.is_due, self.medium.send, [].append, str.lower, len, random.random]
+        self.matches = re.compile("a").match
 
 
 class ReadsCounter(CountsInVain):
