@@ -276,6 +276,8 @@ NOT_BY_A_SEARCH = {
     "edge_last_device_is_not_watched": "nobody works any more: shows when a long time has passed",
     "edge_rounds_are_taken_for_seconds": "it relies on the clock, and a search has none",
     "shortcut_ring_is_a_star": "no promise is broken: it is another algorithm than the task's",
+    "shortcut_ring_is_a_star_with_heartbeats": "it is another algorithm than the task's",
+    "late_grant_is_ignored": "it counts its polls and has threads: only stress finds it",
     "edge_at_most_ten_senders": "shows from eleven devices on",
     "edge_two_devices_in_both_groups": "nothing is wrong with the order: a device delivers too few",
     "edge_numbers_for_ten_devices": "shows from eleven devices on",
