@@ -111,7 +111,18 @@ def test_stuck_requests_are_proved_in_a_short_run(run, words, algorithm):
 
 @pytest.mark.parametrize(
     "where",
-    ["", "InLoop", "Again", "AfterSend", "ByName", "ByGetter", "ByFormat", "OnThrow", "InHook"],
+    [
+        "",
+        "InLoop",
+        "Again",
+        "AfterSend",
+        "ByName",
+        "ByGetter",
+        "ByFormat",
+        "OfMessage",
+        "OnThrow",
+        "InHook",
+    ],
 )
 def test_a_counter_that_is_read_counts_as_state(run, where):
     status, report = run("--type sync", f"ReadsCounter{where}")

@@ -34,6 +34,7 @@ from types import (
 )
 from typing import Any
 
+from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.engine.inspection.attributes import (
     LECTURE_AUTHOR,
@@ -76,7 +77,7 @@ def serialize_program(
 ) -> bytes:
     """Return bytes that are equal only for equal states, or raise `UnreadableDevice`.
 
-    The numbers in attributes and local variables that are named in `unread_counters` are left out.
+    The `unread_counters` are left out if they are attributes of devices, or local variables.
     """
     tasks_by_device: dict[int, list[Task]] = {index: [] for index in devices}
     for task in scheduler.tasks:
@@ -173,8 +174,11 @@ class _StatePickler(pickle.Pickler):
                 return value.gi_code, value.gi_running
             return self._read_frame(frame, analysis_of(frame.f_code).depth_at_yield(frame.f_lasti))
         if is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
-            # Its `__getstate__` might leave some of the attributes out.
-            return cls, self._without_counters(attributes_of(value))
+            attributes = attributes_of(value)  # Its `__getstate__` might leave some of them out.
+            # The engine, which is not monitored, reads other objects: `str` of a message does.
+            if issubclass(cls, Device):
+                attributes = self._without_counters(attributes)
+            return cls, attributes
         if self._unread_counters and _is_reflection(value):
             name = getattr(value, "__name__", cls.__name__)
             raise NotComparable(f"a stored {name}, which may read a counter")

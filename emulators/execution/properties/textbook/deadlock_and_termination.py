@@ -34,10 +34,10 @@ class Deadlock(Property):
     cannot tell that devices wait forever while they draw random numbers, read the clock or set
     timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. Nor can it
     while they count, unless they wait for the critical section and use the counter only as in
-    `count += 1`. The verdict says that deadlock was not checked if the state of a device cannot be
-    read, as with `itertools.cycle`, or if a free critical section was wanted for the last 50 silent
-    rounds before the limit. If no device sends a message or asks to enter the critical section,
-    there is nothing to check.
+    `self.count += 1`. The verdict says that deadlock was not checked if the state of a device
+    cannot be read, as with `itertools.cycle`, or if a free critical section was wanted for the last
+    50 silent rounds before the limit. If no device sends a message or asks to enter the critical
+    section, there is nothing to check.
     """
 
     # [CDK] 16.4.1

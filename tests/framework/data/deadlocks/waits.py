@@ -305,6 +305,20 @@ class ReadsCounterByFormat(CountsInVain):
         return int(self.show(self)) > ROUNDS * (1 + self.index)
 
 
+class ReadsCounterOfMessage(CountsInVain):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.note = Note(self.index, self.index)
+
+    def is_due(self):
+        self.note.age += 1
+        return str(ROUNDS * (1 + self.index)) in str(self.note)
+
+
+class Note(MessageStub):
+    age = 0
+
+
 class ReadsCounterOnThrow(CountsInVain):
     def __init__(self, *arguments):
         super().__init__(*arguments)
