@@ -170,6 +170,11 @@ def test_a_search_cannot_tell_about_a_long_wait_for_the_critical_section(run, wo
     assert status == 3
 
 
+def test_explore_cannot_tell_about_a_wait_that_an_untried_draw_ends(run):
+    status, _ = run("explore --check deadlock", "EntersByChance")
+    assert status == 3
+
+
 def test_idle_devices_need_not_be_readable(run):
     status, report = run("--check deadlock", "IdlesWithCycle")
     assert (status, outcomes(report)) == (0, {"deadlock": "holds"})

@@ -2,8 +2,9 @@
 
 Equal bytes must mean that the program has the same future. So they cover all that its code can
 reach: the devices, the suspended functions with their loops, and the variables of the program's own
-modules, classes and functions. A value that hides its state is never left out: it raises
-`UnreadableDevice`. The code of libraries and the framework's objects count only by their identity.
+modules, classes and functions, except counters that nothing reads. A value that hides its state is
+never left out: it raises `UnreadableDevice`. The code of libraries and the framework's objects
+count only by their identity.
 
 The bytes are only compared, within one process, and never loaded. The deadlock detector imports
 this module when it first needs it, because `pickle` would slow down every start.

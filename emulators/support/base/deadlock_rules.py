@@ -12,7 +12,7 @@ from collections.abc import Collection
 from emulators.support.base.time_units import ROUND
 
 QUIET_ROUNDS = 50
-"""After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
+"""After this many rounds of 0.1 virtual seconds without an event, a run is suspected of hanging."""
 QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
 UNPROVED_HINT = "allow a longer run, and keep a waiting device's state constant and in plain values"

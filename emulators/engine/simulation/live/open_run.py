@@ -59,7 +59,7 @@ class OpenRun:
         self._uncounted_time = 0  # what the original limits are extended by
         self._uncounted_rounds = 0
         self._opened_at = (0, 0)  # the time and the round at which the user's fault began
-        self._did_detect_deadlock = False  # before the user's fault began
+        self._was_detecting_deadlock = False  # before the user's fault began
         self._quiet_after = run.workload().quiet_after
         self._pause_at = NEVER  # when the run pauses, unless the user acts before
         self._check_series = 0  # Only the latest series of checks goes on.
@@ -98,12 +98,12 @@ class OpenRun:
             self._uncounted_time += run.scheduler.now - time
             self._uncounted_rounds += run.number_of_rounds - rounds
             self._close()
-            if self._did_detect_deadlock and not run.old_rules.deadlock_may_be_guessed:
+            if self._was_detecting_deadlock and not run.old_rules.deadlock_may_be_guessed:
                 run.detects_deadlock = True
                 run.deadlock_detector.resume()
         else:
             self._opened_at = (run.scheduler.now, run.number_of_rounds)
-            self._did_detect_deadlock = run.detects_deadlock
+            self._was_detecting_deadlock = run.detects_deadlock
             self._open()
             self._start_checks()
 

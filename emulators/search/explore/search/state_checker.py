@@ -81,8 +81,7 @@ class StateChecker:
             doubt = _describe_endless_count(self.system, name, counting_devices)
         else:
             doubt = self._describe_untried_behavior(name, state, final_paths)
-        # As in an ordinary run, a long silence while a worker waits to enter is a deadlock.
-        if not doubt or (name == "deadlock" and self._has_waiting_worker(state, final_paths)):
+        if not doubt:
             return name
         self.doubt = self.doubt or doubt
         return ""
@@ -135,14 +134,6 @@ class StateChecker:
                 return name
         violation = self._violation_at_end(state, final_paths)
         return "" if violation is None else violation.property
-
-    def _has_waiting_worker(self, state: GlobalState, final_paths: _FinalPaths) -> bool:
-        """Return whether a deadlock leaves some device with work for a critical section."""
-        paths = final_paths | self._stuck_devices("deadlock", state)
-        return any(
-            self.system.local_states[device].device_state(path.target).has_work
-            for device, path in paths.items()
-        )
 
     def device_states(self, state: GlobalState) -> list[AutomatonState]:
         """Return the state of each device in a global state."""

@@ -175,6 +175,15 @@ class EntersVeryLate(WorkerDevice):
         self.do_work()
 
 
+class EntersByChance(WorkerDevice):
+    def run(self):
+        if self.index == 0:
+            self.ask_to_work()
+            while random.randrange(100) != 43:
+                self.medium.wait_for_next_round()
+            self.do_work()
+
+
 class NeverEnters(WorkerDevice):
     def run(self):
         self.ask_to_work()

@@ -404,7 +404,7 @@ def test_every_strategy_finds_the_same_deadlock_again(kind, strategy, tmp_path):
         ("PATIENT --check termination --type sync --states 50", "UNKNOWN", "no run reached"),
         ("PATIENT --edit 1500 10**9 --check termination", "UNKNOWN", "a loop of device 0"),
         ("PATIENT --edit self.medium.send ''", "VIOLATED", "device 1 waits for a message"),
-        ("COUNTING_WORKER", "VIOLATED", "device 1 waits for a message"),
+        ("COUNTING_WORKER", "UNKNOWN", "could not follow a loop"),
     ],
 )
 @pytest.mark.slow
