@@ -170,8 +170,9 @@ def test_a_search_cannot_tell_about_a_long_wait_for_the_critical_section(run, wo
     assert status == 3
 
 
-def test_explore_cannot_tell_about_a_wait_that_an_untried_draw_ends(run):
-    status, _ = run("explore --check deadlock", "EntersByChance")
+@pytest.mark.parametrize("algorithm", ["EntersByChance", "StaysAfterChance"])
+def test_explore_cannot_tell_about_a_wait_that_an_untried_draw_ends(run, algorithm):
+    status, _ = run("explore --check deadlock", algorithm)
     assert status == 3
 
 

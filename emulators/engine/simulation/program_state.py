@@ -2,7 +2,7 @@
 
 Equal bytes must mean that the program has the same future. So they cover all that its code can
 reach: the devices, the suspended functions with their loops, and the variables of the program's own
-modules, classes and functions, except counters that nothing reads. A value that hides its state is
+modules, classes and functions, except a device's unread counters. A value that hides its state is
 never left out: it raises `UnreadableDevice`. The code of libraries and the framework's objects
 count only by their identity.
 
@@ -176,7 +176,7 @@ class _StatePickler(pickle.Pickler):
             return self._read_frame(frame, analysis_of(frame.f_code).depth_at_yield(frame.f_lasti))
         if is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
             attributes = attributes_of(value)  # Its `__getstate__` might leave some of them out.
-            # The engine, which is not monitored, reads other objects: `str` of a message does.
+            # The engine may read the counters of other objects unnoticed, as `str(message)` does.
             if issubclass(cls, Device):
                 attributes = self._without_counters(attributes)
             return cls, attributes

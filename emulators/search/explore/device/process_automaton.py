@@ -289,7 +289,8 @@ class ProcessAutomaton:
                     step = step._replace(kind="draw", draws=(0,))
                 self._execute(isolated, (state, step, shared))
                 kinds = {output.kind for output in isolated.outputs}
-                if kinds & {"send", "end", "fail"} or len(scheduler.alarms) > earlier_timers:
+                has_acted = not kinds.isdisjoint({"send", "enter", "leave", "end", "fail"})
+                if has_acted or len(scheduler.alarms) > earlier_timers:
                     return True
             return False
         finally:

@@ -184,6 +184,17 @@ class EntersByChance(WorkerDevice):
             self.do_work()
 
 
+class StaysAfterChance(EntersByChance):
+    def run(self):
+        if self.index == 1:
+            self.medium.wait_for_message()
+            return
+        self.medium.send(MessageStub(0, 1))
+        super().run()
+        while True:
+            self.medium.wait_for_next_round()
+
+
 class NeverEnters(WorkerDevice):
     def run(self):
         self.ask_to_work()
