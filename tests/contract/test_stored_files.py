@@ -174,10 +174,15 @@ def test_class_keeps_its_points_and_decisions():
 @pytest.mark.parametrize("version", since("1.4"))
 @pytest.mark.usefixtures("graded_class")
 def test_class_keeps_its_history():
+    history = Path("grades.results/.history")
+    before = json.loads(history.read_bytes())["students"]["by_hand"]
     with open("handed-in/by_hand/exercise1.py", "a") as file:
         file.write("# handed in again\n")
     grade_again(status=1)
-    assert "has resubmitted since your decision" in read_gradebook()["by_hand"]["note"]
+    row = read_gradebook()["by_hand"]
+    assert (row["status"], row["total"]) == ("needs a look", "")
+    after = json.loads(history.read_bytes())["students"]["by_hand"]
+    assert after["decided_files"] == before["files"] != after["files"]
 
 
 @pytest.mark.slow
