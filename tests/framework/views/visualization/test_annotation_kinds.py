@@ -32,30 +32,28 @@ from emulators.views.visualization.network.annotation_tiles import (
 from emulators.views.visualization.network.table_rows import draw_column_value, draw_note
 from emulators.views.visualization.network.table_survey import _measure_annotation
 from tests.framework.views.visualization.networks import _all_marks
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 CONTEXT = AnnotationContext(labels=("0", "1", "2", "3"))
 AMPLE_WIDTH = 20
 
 
 class Outputs(NamedTuple):
-    """What each output makes of a kind's example. An empty one leaves the kind out on purpose."""
+    """What each output makes of a kind's example. Some leave the kind out on purpose."""
 
-    terminal: str
-    gain: str
-    aside: str
-    stress_report: str
+    is_in_stress_report: bool
     measures: dict[str, int]
     drawn_texts: set[str]
 
 
 OUTPUTS = {
-    "role": Outputs("leader", "leader", "role to leader", "leader", {}, {"leader"}),
-    "holds": Outputs("holds token", "token", "token", "", {}, {"token"}),
-    "values": Outputs("term 4", "4", "term to 4", "term 4", {"term": 4}, {"4"}),
-    "dots": Outputs("knows {0, 2}", "0 and 2", "knows", "", {"knows": 2}, {"0", "2"}),
-    "pips": Outputs("votes 2 of 5", "2 of 5", "votes", "", {"votes": 2}, {"2 of 5"}),
-    "cells": Outputs("log [A, B]", "A and B", "log", "log A B", {}, {"A", "B"}),
-    "points": Outputs("vote → 3", "3", "vote", "", {}, {"→ 3"}),
+    "role": Outputs(True, {}, {"leader"}),
+    "holds": Outputs(False, {}, {"token"}),
+    "values": Outputs(True, {"term": 4}, {"4"}),
+    "dots": Outputs(False, {"knows": 2}, {"0", "2"}),
+    "pips": Outputs(False, {"votes": 2}, {"2 of 5"}),
+    "cells": Outputs(True, {}, {"A", "B"}),
+    "points": Outputs(False, {}, {"→ 3"}),
 }
 
 for_each_kind = pytest.mark.parametrize("kind", ANNOTATION_KINDS)
@@ -79,16 +77,22 @@ def test_outputs_are_expected_for_exactly_the_kinds_that_exist():
 
 
 @for_each_kind
-def test_a_kind_appears_in_texts_and_measures(kind):
+def test_a_kind_appears_in_texts_and_measures(kind, snapshot):
     expected = OUTPUTS[kind]
     appearance = make_appearance(kind)
     (mark,) = flag_changes(before=(), now=parse_annotations(appearance))
 
     assert mark.kind == kind
-    assert format_annotation(mark) == expected.terminal
-    assert get_kind(mark).describe_gain(mark) == expected.gain
-    assert _list_changed_annotations(DeviceView(0, "0", marks=(mark,))) == [expected.aside]
-    assert _format_appearance(appearance) == expected.stress_report
+    (aside,) = _list_changed_annotations(DeviceView(0, "0", marks=(mark,)))
+    texts = {
+        "terminal": format_annotation(mark),
+        "gain": get_kind(mark).describe_gain(mark),
+        "aside": aside,
+    }
+    assert all(texts.values())
+    stress_report = _format_appearance(appearance)
+    assert bool(stress_report) == expected.is_in_stress_report
+    assert {**texts, "stress report": stress_report} == snapshot
     assert _annotation_values(appearance) == expected.measures
 
 
@@ -115,8 +119,7 @@ def test_the_manual_describes_a_kind(kind):
 
 
 def test_the_manual_says_when_dots_and_pips_become_a_bar():
-    assert f"more than {MAX_DOTS} devices" in Device.appearance.__doc__
-    assert f"total is above {MAX_DOTS}" in Device.appearance.__doc__
+    assert list_numbers(Device.appearance.__doc__).count(MAX_DOTS) == 2
 
 
 def test_the_layout_tests_use_every_kind():
@@ -130,7 +133,7 @@ def test_the_layout_tests_use_every_kind():
 def test_a_malformed_entry_is_answered_with_the_example():
     with pytest.raises(InvalidAnnotationError) as raised:
         parse_annotations({"pips": 2})
-    assert str(raised.value) == '"pips" must look like {"votes": (2, 5)}'
+    assert _KINDS["pips"].example in str(raised.value)
 
 
 def test_an_unknown_kind_in_a_stored_story_reads_as_its_text():

@@ -1,5 +1,6 @@
 """Messages that a device receives in a row: each is shown with its own effect, or all as one."""
 
+import re
 import sys
 import textwrap
 from contextlib import closing
@@ -11,9 +12,17 @@ from emulators.execution.runs.run import RunConfig, in_steps, prepared
 from emulators.views.export.run_data import RunRecorder
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.narration import receive_batch
+from emulators.views.visualization.narration.reasons import NO_ANSWER
 from lectures.lecture04_mutual_exclusion.key_moments import MutexMoments
 from tests.framework.command_line import ROOT
 from tests.framework.views.export.window_and_page_texts import in_window, words
+from tests.framework.views.visualization.sentence_facts import (
+    describes_event,
+    has_template,
+    list_named_devices,
+    list_named_messages,
+    list_numbers,
+)
 
 PROGRAM = """
 from collections import deque
@@ -147,10 +156,14 @@ def test_messages_whose_effects_cannot_be_told_apart_are_shown_as_one(program, r
         (2, True),
         (3, False),
     ]
-    assert words(steps[0].above) == "Message 1 of 3 that it receives together"
-    assert words(steps[2].sentence).startswith(
-        "Device 0 receives 3 messages together from devices 1, 2 and 3: Note"
-    )
+    assert {1, 3} <= set(list_numbers(words(steps[0].above)))
+    assert {0, 1, 2, 3} <= set(list_numbers(words(steps[2].sentence)))
+    assert "Note" in words(steps[2].sentence)
+
+
+def test_the_sentences_of_a_batch(program, snapshot):
+    first, _, last = of_host(program(AS_ONE["at once"]))[0]
+    assert (words(first.above), words(last.sentence)) == snapshot
 
 
 @pytest.mark.parametrize(
@@ -212,11 +225,13 @@ def test_a_message_that_is_filtered_out_changes_nothing(program):
     assert news(steps) == [(senders[0],), (), ()]
 
 
-def test_a_send_names_the_message_that_is_handled_and_shows_no_change_of_another(program):
+def test_a_send_names_the_message_that_is_handled_and_shows_no_change_of_another(program, snapshot):
     steps, ends = of_host(program(LOOP.replace("handle", "answer")))
     assert news(steps) == [(ends[0],), (ends[1],), (), (), (), (ends[2],)]
     for step, end in zip(steps[3:], ends[3:], strict=True):
-        assert words(step.above).startswith(f"While it handles Note(by={end}) from device {end}")
+        assert list_named_messages(step.above)[0] == f"Note(by={end})"
+        assert list_named_devices(step.above)[0] == end
+    assert words(steps[3].above) == snapshot
 
 
 def test_a_change_stays_behind_its_send_if_the_later_messages_change_nothing(program):
@@ -237,22 +252,26 @@ def test_what_follows_the_loop_belongs_to_the_next_send(program):
 
 
 @pytest.mark.parametrize("end", ["", "    break\n"])
-def test_what_follows_the_loop_without_a_send_is_told_as_that(program, end):
+def test_what_follows_the_loop_without_a_send_is_told_as_that(program, end, snapshot):
     steps, _ = of_host(program(f"{LOOP}{end}self.closed = True\nself.medium.wait_for_message(1)"))
     assert [mark(step, "closed").changed for step in steps] == [False, False, True]
-    assert words(steps[-1].above) == "Afterwards: it changes closed to True"
+    assert "closed" in words(steps[-1].above)
+    assert words(steps[-1].above) == snapshot
 
 
-def test_what_changes_before_the_messages_is_not_marked_as_the_effect_of_the_first(program):
+def test_what_changes_before_the_messages_is_not_marked_as_the_effect_of_the_first(
+    program, snapshot
+):
     steps, _ = of_host(program(f"self.closed = True\n{LOOP}"))
     assert (mark(steps[0], "closed").text, mark(steps[0], "closed").changed) == ("True", False)
-    assert words(steps[0].above) == "Before that: it changes closed to True"
+    assert "closed" in words(steps[0].above)
+    assert words(steps[0].above) == snapshot
 
 
 def test_a_line_of_the_log_is_told_with_its_message(program):
     steps, senders = of_host(program(f"{LOOP}    self.medium.log(note.source)"))
     for step, sender in zip(steps, senders, strict=True):
-        assert words(step.above).startswith(f"Device 0: {sender}")
+        assert list_numbers(words(step.above))[:2] == [0, sender]
 
 
 def test_each_message_has_its_own_reason(program):
@@ -264,10 +283,10 @@ def test_each_message_has_its_own_reason(program):
 def test_an_error_is_not_paired_with_a_message_that_was_never_handled(program):
     steps, _ = of_host(program(f"{LOOP}    assert len(self.heard) < 2"))
     assert [len(step.batch) for step in steps] == [0, 1, 3]
-    assert "fails" in words(steps[-1].sentence)
+    assert describes_event(words(steps[-1].sentence), "fail")
 
 
-def test_a_message_that_waited_in_a_queue_is_named_where_it_is_taken_out(program):
+def test_a_message_that_waited_in_a_queue_is_named_where_it_is_taken_out(program, snapshot):
     run = f"""
 self.queue += {ALL}
 self.medium.send(Note(0, 0))
@@ -276,8 +295,8 @@ self.queue.append(self.medium.receive())
 self.handle(self.queue.popleft())
 """
     steps, ends = of_host(program(run))
-    said = f"It takes Note(by={ends[0]}) from device {ends[0]} out of its queue"
-    assert said in words(steps[-1].above)
+    assert f"Note(by={ends[0]})" in list_named_messages(steps[-1].above)
+    assert words(steps[-1].above) == snapshot
 
 
 @pytest.mark.parametrize(
@@ -320,7 +339,7 @@ def test_a_message_that_is_answered_after_the_loop_is_not_said_to_get_nothing(pr
     collects = LOOP + "    if self.closed:\n        self.answer(note)\n"
     answers = "for sender in self.heard:\n    self.medium.send(Note(0, sender))"
     steps, _ = of_host(program(collects + answers))
-    assert not any("does not answer" in words(step.sentence) for step in steps)
+    assert not any(has_template(words(step.sentence), NO_ANSWER) for step in steps)
 
 
 def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(program):
@@ -360,14 +379,14 @@ def test_a_device_is_shown_with_its_token_until_it_sends_it(monkeypatch):
     assert [mark(step, "rn").text for step in steps] == ["0 0 0 0 0", "0 0 0 0 0", "0 1 1 0 0"]
     held = [[mark.name for mark in step.devices[0].marks if mark.kind == "holds"] for step in steps]
     assert held == [["token"], ["token"], []]
-    assert words(steps[2].above).startswith("While it handles REQUEST, stamp 1 from device 1")
+    assert list_named_messages(steps[2].above)[0] == "REQUEST, stamp 1"
+    assert list_named_devices(steps[2].above)[0] == 1
 
 
 @pytest.mark.slow
-def test_an_acceptor_promises_the_number_of_the_prepare_that_is_shown():
+def test_an_acceptor_promises_the_number_of_the_prepare_that_is_shown(snapshot):
     steps = in_window(solved(6, "PAXOS", 3))[0][10:13]
-    assert [words(step.sentence) for step in steps] == [
-        "Device 0 receives Prepare #1 and promises #1",
-        "Device 0 receives Prepare #2 and promises #2",
-        "Device 0 rejects Prepare #0: it has promised #2",
-    ]
+    headlines = [words(step.sentence) for step in steps]
+    numbers = [re.findall(r"#(\d)", headline) for headline in headlines]
+    assert numbers == [["1", "1"], ["2", "2"], ["0", "2"]]
+    assert headlines[2] == snapshot

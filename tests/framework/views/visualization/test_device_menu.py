@@ -42,16 +42,17 @@ def test_a_request_that_is_over_is_left_out():
         stepper.do("request 0 begin")
         stepper.follow()
         offers = list_offers(lookahead.describe_step(config, stepper, stepper.position), 0)
-    assert "Begin the transaction" not in [offer.title for offer in offers]
+    assert "request 0 begin" not in [offer.line for offer in offers]
 
 
-def test_a_request_that_restarts_the_run_needs_other_values_if_the_start_would_refuse_it():
+def test_a_request_that_restarts_the_run_needs_other_values_if_the_start_would_refuse_it(snapshot):
     config = RunConfig(2, "TerminatingRip", "stepping", 4, seed=1, exercises=SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(30)
         step = lookahead.describe_step(config, stepper, 30, hurried=True)
         send = list_offers(step, 0)[0]
-        with pytest.raises(UsageError, match="no route"):
+        with pytest.raises(UsageError) as raised:
             stepper.do(build_request_offer(send.request, send.request.values).line)
-    assert (send.title, send.needs_values) == ("Send…", True)
+    assert (send.request.name, send.needs_values) == ("send", True)
+    assert (send.title, str(raised.value)) == snapshot

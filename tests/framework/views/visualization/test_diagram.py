@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from emulators.views.export.svg_diagram import render_story_svg
 from emulators.views.visualization.description import Focus
 from emulators.views.visualization.diagram.arrows import ORDINARY
+from emulators.views.visualization.diagram.event_labels import _NOT_FINISHED
 from emulators.views.visualization.diagram.grid import build_grid
 from emulators.views.visualization.diagram.label_places import place_around
 from emulators.views.visualization.diagram.labels import LabelPlacer, LabelRequest, LabelStyle
@@ -17,6 +18,7 @@ from emulators.views.visualization.drawing import measure_text
 from emulators.views.visualization.sentences import (
     build_event_sentence,
     collect_device_names,
+    format_user_action,
     to_plain_text,
 )
 from emulators.views.visualization.shapes import Box
@@ -44,6 +46,7 @@ from tests.framework.views.visualization.diagrams import (
     story,
     talk,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 def texts(diagram):
@@ -91,11 +94,14 @@ def test_columns_get_narrower_before_a_failure_is_folded():
     assert any(text.startswith("✗ Vote 19") for text in texts(diagram))
 
 
-def test_a_failure_that_does_not_fit_keeps_its_lanes_and_counts_what_is_folded():
+def test_a_failure_that_does_not_fit_keeps_its_lanes_and_counts_what_is_folded(snapshot):
     diagram = drawn(DISTANT)
     assert diagram.points.keys() == {0, 102, 106}
     assert diagram.grid.lanes == [0, 1, 2, 3, 4]
-    assert {"round 19", "▸ Folded: 38 messages"} <= {*texts(diagram)}
+    assert "round 19" in texts(diagram)
+    (hint,) = (text for text in texts(diagram) if text.startswith("▸"))
+    assert list_numbers(hint) == [38]
+    assert hint == snapshot
 
 
 def test_a_busy_crowd_has_all_its_lanes_and_one_fan_for_each_broadcast():
@@ -114,13 +120,16 @@ def list_headings(*events, viewport=HALL):
     return [text for text in texts(drawn(replace(told, rows=rows), -1, viewport)) if " s" in text]
 
 
-def test_asynchronous_columns_have_no_times_but_the_step_has():
+def test_asynchronous_columns_have_no_times_but_the_step_has(snapshot):
     sends = ("send", 1, 0, 1, "a"), ("send", 2, 2, 3, "b")
-    assert list_headings(*sends, ("receive", 1), ("receive", 2)) == ["now: 0.003 s"]
+    (heading,) = list_headings(*sends, ("receive", 1), ("receive", 2))
+    assert heading.endswith("0.003 s")
+    assert heading == snapshot
 
 
 def test_the_clock_points_ahead_in_a_view_that_is_scrolled_back():
-    assert list_headings(*relay(20), viewport=HALL._replace(first=0)) == ["now: 0.039 s →"]
+    (heading,) = list_headings(*relay(20), viewport=HALL._replace(first=0))
+    assert heading.endswith("0.039 s →")
 
 
 def test_a_column_that_almost_fits_does_not_scroll_away():
@@ -131,27 +140,29 @@ def test_a_column_that_almost_fits_does_not_scroll_away():
 
 def test_a_log_that_begins_with_its_device_names_it_once():
     (event,) = story(1, ("log", 0, "device 0 is busy")).rows
-    assert (
-        to_plain_text(build_event_sentence(event, collect_device_names(()))) == "Device 0: is busy"
-    )
+    text = to_plain_text(build_event_sentence(event, collect_device_names(())))
+    assert text.endswith("is busy")
+    assert list_numbers(text) == [0]
 
 
 def test_a_loss_by_the_user_names_the_message():
     told = story(2, ("send", 1, 0, 1, "Hi"), ("lose", 1))
     send, loss = told.rows
-    assert "you: lose Hi" in texts(drawn(replace(told, rows=(send, replace(loss, by_person=True)))))
+    loss = replace(loss, by_person=True)
+    assert "Hi" in format_user_action(loss)
+    assert format_user_action(loss) in texts(drawn(replace(told, rows=(send, loss))))
 
 
 def test_a_message_that_was_changed_says_what_has_arrived():
-    assert {"yes", "no instead of yes"} <= {
-        *texts(drawn(failing(LIE, Focus((0, 1, 2, 3), (0, 1, 2)))))
-    }
+    said = texts(drawn(failing(LIE, Focus((0, 1, 2, 3), (0, 1, 2)))))
+    assert "yes" in said
+    assert any({"no", "yes"} <= set(text.split()) for text in said)
 
 
 def test_an_operation_that_was_given_up_has_room_for_its_text():
     diagram = drawn(GIVEN_UP, viewport=PHONE)
     assert diagram.bars[0].width > measure_text("write 101", bold=True)
-    assert "not finished" in texts(diagram)
+    assert _NOT_FINISHED in texts(diagram)
 
 
 def test_the_round_of_the_current_event_is_always_written():
@@ -172,7 +183,7 @@ def test_five_rounds_are_in_view_even_beside_long_names(width):
 
 def test_operations_are_bars_that_tell_their_results():
     diagram = drawn(REGISTER)
-    wanted = {"client 1", "write 101", "read 201", "✗ read 101", "fits no order", "not finished"}
+    wanted = {"client 1", "write 101", "read 201", "✗ read 101", "fits no order", _NOT_FINISHED}
     assert wanted <= {*texts(diagram)}
     bars = [shape for shape in diagram.shapes if shape.width >= 0.13 and shape.fill]
     assert [(bar.kind, bar.ink, bar.fill) for bar in bars] == [
@@ -193,8 +204,10 @@ def test_the_label_of_a_short_operation_is_not_along_the_next_one(width):
 
 
 def test_a_crowd_is_folded_but_for_the_selected_device():
-    assert drawn(CROWD, 0).grid.names == [*"012345", "34 others"]
-    assert drawn(CROWD, 0, device=20).grid.names == [*"012345", "20", "33 others"]
+    *names, others = drawn(CROWD, 0).grid.names
+    assert (names, list_numbers(others)) == ([*"012345"], [34])
+    *names, others = drawn(CROWD, 0, device=20).grid.names
+    assert (names, list_numbers(others)) == ([*"012345", "20"], [33])
 
 
 def test_the_ends_of_a_message_get_lanes_in_the_order_of_the_devices():

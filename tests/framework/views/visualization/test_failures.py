@@ -1,5 +1,6 @@
 """Every way to fail has its step, one sentence, and a focus; the window and the page agree."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -10,6 +11,7 @@ from emulators.views.visualization.failure.waits import RequestLog
 from tests.framework.command_line import ROOT, command
 from tests.framework.views.export.window_and_page_texts import in_window, page_of, story_in, words
 from tests.framework.views.visualization import diagrams
+from tests.framework.views.visualization.sentence_facts import describes_event, list_numbers
 
 PROGRAM = '''
 from emulators.execution.properties.property import Property
@@ -119,27 +121,27 @@ def opened(config):
 
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
-    ("algorithm", "check", "sentence", "note"),
+    ("algorithm", "check", "event"),
     [
-        (
-            "Relay",
-            ":one_leader",
-            "“One leader” is false when device 2 has leads True and device 1 has leads True",
-            "goes wrong here",
-        ),
-        ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
-        ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails"),
-        ("Stale", "linearizable", "Device 2 reads 7, which was never written", "fits no order"),
+        pytest.param("Relay", ":one_leader", ("receive", "Word"), id="function"),
+        pytest.param("Relay", ":Odd", ("receive", "Word"), id="property"),
+        pytest.param("Clumsy", "none", ("receive", "Word"), id="exception"),
+        pytest.param("Stale", "linearizable", ("invoke", "read"), id="history"),
     ],
 )
-def test_a_failure_opens_at_the_step_that_leads_to_it(relay, algorithm, check, sentence, note):
+def test_a_failure_opens_at_the_step_that_leads_to_it(relay, algorithm, check, event, snapshot):
     story, failure = opened(relay(algorithm, check))
-    step = "invokes read" if algorithm == "Stale" else "receives Word from device 1"
-    assert story.words[story.steps[failure.step].event] == f"Device 2 {step}"
-    assert words(failure.sentence).startswith(sentence)
+    row = story.rows[story.steps[failure.step].event]
+    assert (row.device, row.kind, row.text) == (2, *event)
     assert 2 in failure.devices
-    assert failure.focus.notes[-1][1].startswith(note)
-    assert words(story.steps[-1].sentence) == f"The run went wrong at step {failure.step}"
+    _, note = failure.focus.notes[-1]
+    assert (words(failure.sentence), note) == snapshot
+    assert list_numbers(words(story.steps[-1].sentence)) == [failure.step]
+
+
+def test_the_end_of_a_failed_run_points_to_the_failure(relay, snapshot):
+    story, _ = opened(relay("Clumsy", "none"))
+    assert words(story.steps[-1].sentence) == snapshot
 
 
 @pytest.mark.parametrize("check", [":one_leader", ":Odd"])
@@ -151,11 +153,13 @@ def test_a_light_is_there_from_the_beginning_and_turns_red_at_the_failure(relay,
         assert set(seen[failure.step :]) == {(False, failure)}
 
 
-def test_a_stuck_run_blames_the_device_that_did_not_pass_the_message_on(relay):
+def test_a_stuck_run_blames_the_device_that_did_not_pass_the_message_on(relay, snapshot):
     file = relay("Swallowing", "none").exercises
     run = command("--file", file, "--algorithm", "Swallowing", "--type", "async", "--devices", 3)
-    report = " ".join((run.out + run.err).split())
-    assert "from device 2, and returns from run(). It never sent anything after" in report
+    _, *turns = re.split(r"(?m)^ +\d\. ", run.out + run.err)
+    *_, blamed_turn, _wait = (" ".join(turn.split()) for turn in turns)
+    assert list_numbers(blamed_turn) == [0, 2]
+    assert blamed_turn == snapshot
 
 
 def test_a_cycle_of_waits_leads_through_the_voters():
@@ -173,53 +177,57 @@ def test_a_cycle_of_waits_leads_through_the_voters():
 @pytest.mark.slow
 def test_an_answer_is_told_with_its_operation(relay):
     story, failure = opened(relay("Stale", "linearizable"))
-    assert words(story.steps[failure.step].sentence) == "Device 2's read returns 7"
+    headline = words(story.steps[failure.step].sentence)
+    assert describes_event(headline, "respond")
+    assert "read" in headline
+    assert list_numbers(headline) == [2, 7]
 
 
-def test_the_end_leaves_to_the_lights_what_they_say():
+def test_the_end_leaves_to_the_lights_what_they_say(snapshot):
     config = RunConfig(0, "PingPong", "async", 2, 1, ROOT / "exercises", checks=("termination",))
     end = story_in(page_of(config)).steps[-1]
-    assert (words(end.sentence), end.detail) == ("Finished: device 0 got 1 of 1 pongs", "")
+    assert end.detail == ""
+    assert words(end.sentence) == snapshot
 
 
 @pytest.mark.slow
-def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
+def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message(snapshot):
     config = RunConfig(4, "RicartAgrawala", "async", 2, 1, ROOT / "exercises")
     story, failure = opened(replace(config, network=Network(loss=0.2)))
     lost = story.rows[failure.focus.decisive]
     assert lost.kind == "lose"
-    assert f"forever, after {lost.text} from device {lost.source} to" in words(failure.sentence)
+    assert lost.text in words(failure.sentence)
+    assert words(failure.sentence) == snapshot
 
 
 @pytest.mark.slow
-def test_devices_that_wait_for_each_other_are_named_as_a_circle():
+def test_devices_that_wait_for_each_other_are_named_as_a_circle(snapshot):
     _, failure = opened(RunConfig(4, "Maekawa", "async", 4, 1, ROOT / "exercises"))
     waiters, awaited = zip(*failure.waits, strict=True)
     assert set(failure.devices) <= set(waiters) & set(awaited)
-    assert "each wait for the" in words(failure.sentence)
+    assert words(failure.sentence) == snapshot
     assert awaited == (*waiters[1:], waiters[0])
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("fault", "note"),
-    [(("--crash", "1@1"), "; device 1 crashed"), (("--loss", 1), " other message were lost")],
-)
-def test_the_verdict_of_a_run_that_is_stuck_names_what_has_happened_to_it(fault, note):
+@pytest.mark.parametrize("fault", [("--crash", "1@1"), ("--loss", 1)], ids=["crash", "loss"])
+def test_the_verdict_of_a_run_that_is_stuck_names_what_has_happened_to_it(fault, snapshot):
     run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
-    assert note in command(*run, "--type", "async", *fault).out.splitlines()[-1]
+    assert command(*run, "--type", "async", *fault).out.splitlines()[-1] == snapshot
 
 
-def test_a_timeout_after_a_loss_blames_the_lost_message(relay):
+def test_a_timeout_after_a_loss_blames_the_lost_message(relay, snapshot):
     config = replace(relay("Impatient", ":one_leader"), network=Network.parse({"loss": 1.0}))
     story = story_in(page_of(config))
     failure = story.steps[-1].failure
     assert story.rows[failure.focus.decisive].kind == "lose"
-    assert words(failure.sentence).endswith("after Word from device 0 was lost")
+    assert "Word" in words(failure.sentence)
+    assert words(failure.sentence) == snapshot
 
 
 @pytest.mark.slow
-def test_the_verdict_counts_the_messages_that_a_partition_has_lost():
+def test_the_verdict_counts_the_messages_that_a_partition_has_lost(snapshot):
     run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
     verdict = command(*run, "--type", "async", "--cut", "0-1@0").out.splitlines()[-1]
-    assert "2 messages were lost in a partition" in verdict
+    assert 2 in list_numbers(verdict)
+    assert verdict == snapshot

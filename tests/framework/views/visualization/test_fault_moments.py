@@ -6,12 +6,13 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.lectures import KeyMoments, Picture
-from emulators.engine.events.wording import wording_of_effect
+from emulators.engine.events.wording import COPY_SUFFIX, format_action_title, wording_of_effect
 from emulators.engine.scenarios.attack import Attack, Fault, MessageName
 from emulators.engine.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.engine.scenarios.network import Network
 from emulators.execution.runs.config import DEFAULT_CHECKS
 from emulators.execution.runs.run import RunConfig, in_steps, prepared
+from emulators.support.base.outcomes import NOTHING_TO_JUDGE
 from emulators.support.base.time_units import ROUND
 from emulators.views.export.repeated_run import run_with_recorder
 from emulators.views.export.run_data import RunRecorder
@@ -21,6 +22,11 @@ from emulators.views.visualization.device_menu import explain_missing_request
 from emulators.views.visualization.lookahead import Lookahead, NoChange
 from emulators.views.visualization.sentences import format_user_action, to_plain_text
 from tests.exercises.test_key_moments import SOLUTIONS
+from tests.framework.views.visualization.sentence_facts import (
+    describes_event,
+    has_template,
+    list_named_devices,
+)
 
 PROGRAM = """
 from emulators.api.students import Device, MessageStub
@@ -55,9 +61,6 @@ class Asker(Device):
             self.medium.send(Tick(1, 2, 1))
 """
 SECOND_TICK = MessageName(0, 1, "Tick", 2)
-RESTARTED = "After its restart, device 1 receives Tick(n=5) from device 0"
-RESUMED = "After its pause, device 1 receives Tick(n=0) from device 0"
-REACHED = "Device 0 can reach device 1 again: Tick(n=5) arrives"
 
 
 @pytest.fixture(params=["sync", "async"])
@@ -102,77 +105,50 @@ def list_moments(story):
     return [to_plain_text(step.sentence) for step in steps]
 
 
-def assert_moments(config, *endings):
-    moments = list_moments(tell(config))
-    assert len(moments) == len(endings), moments
-    for moment, ending in zip(moments, endings, strict=True):
-        assert moment.endswith(ending)
-
-
 @pytest.mark.parametrize(
-    ("moves", "endings"),
+    ("moves", "wording", "count"),
     [
-        ([1, "duplicate 1"], ["is duplicated", "receives a copy of Tick(n=0) from device 0"]),
-        ([1, "delay 1"], ["is delayed", "Device 1 finally receives Tick(n=0) from device 0"]),
-        (
-            [1, "change 1 n 7"],
-            ["Tick(n=0) from device 0 to device 1 is changed to Tick(n=7)", "changed in transit"],
-        ),
-        (
-            [1, "hold 1", 4, "release"],
-            ["is held back", "released", "finally receives Tick(n=0) from device 0"],
-        ),
-        (
-            [1, "crash 1", 4, "restart 1"],
-            ["Device 1 crashes", "is lost: device 1 has crashed", "Device 1 restarts", RESTARTED],
-        ),
-        (
-            [1, "pause 1", 4, "resume 1"],
-            ["Device 1 pauses", "to device 1, which is paused", "Device 1 resumes", RESUMED],
-        ),
-        (
-            [1, "isolate 1", 4, "heal"],
-            ["device 1 from devices 0 and 2", "is lost at the partition", "heals", REACHED],
-        ),
-        (
-            [1, "cut 0 1", 4, "cut 0 1"],
-            ["is cut", "is lost: the link is cut", "works again", REACHED],
-        ),
+        pytest.param([1, "duplicate 1"], "duplicate", 2, id="duplicate"),
+        pytest.param([1, "delay 1"], "delay", 2, id="delay"),
+        pytest.param([1, "change 1 n 7"], "corrupt:from", 2, id="change"),
+        pytest.param([1, "hold 1", 4, "release"], "delay:hold", 3, id="hold"),
+        pytest.param([1, "crash 1", 4, "restart 1"], "crash", 4, id="crash"),
+        pytest.param([1, "pause 1", 4, "resume 1"], "pause", 4, id="pause"),
+        pytest.param([1, "isolate 1", 4, "heal"], "partition", 4, id="isolate"),
+        pytest.param([1, "cut 0 1", 4, "cut 0 1"], "partition:link", 4, id="cut"),
     ],
-    ids=lambda value: value[1] if value[0] == 1 else "",
 )
-def test_fault_of_the_user(config, moves, endings):
-    assert_moments(act(config, *moves), *endings)
+def test_fault_of_the_user(config, moves, wording, count, snapshot):
+    moments = list_moments(tell(act(config, *moves)))
+    assert len(moments) == count
+    assert describes_event(moments[0], wording)
+    assert moments == snapshot
 
 
-@pytest.mark.parametrize(
-    ("is_held", "effect"), [(False, "lost at the partition"), (True, "from device 0 to device 1")]
-)
-def test_partition_of_a_scenario(config, is_held, effect):
+@pytest.mark.parametrize("is_held", [False, True], ids=["lost", "held"])
+def test_partition_of_a_scenario(config, is_held, snapshot):
     partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r", "hold": is_held}
     config = with_scenario(config, partition=[partition])
     beginning, first_effect, end, *_ = list_moments(tell(config))
-    assert beginning.endswith("device 0 from devices 1 and 2")
-    assert first_effect.endswith(effect)
-    assert end == "The partition heals"
+    assert describes_event(beginning, "partition")
+    assert describes_event(end, "heal")
+    assert (beginning, first_effect) == snapshot
 
 
-@pytest.mark.parametrize(
-    ("algorithm", "effect"),
-    [
-        ("Ticker", "Device 1 finishes without receiving Tick(n=0) from device 0"),
-        ("Repeater", "After the loss, device 0 sends Tick(n=0) to device 1 again"),
-        ("Asker", "Still without Tick(n=0), device 1 sends Tick(n=1) to device 2"),
-    ],
-)
-def test_loss_has_a_first_effect(config, algorithm, effect):
+@pytest.mark.parametrize("algorithm", ["Ticker", "Repeater", "Asker"])
+def test_loss_has_a_first_effect(config, algorithm, snapshot):
     story = tell(act(replace(config, algorithm=algorithm), 1, "lose 1"))
-    assert to_plain_text(story.steps[-1].key_moment.sentence) == effect
+    effect = story.steps[-1].key_moment
+    assert effect.step > 1
+    assert "Tick(n=0)" in to_plain_text(effect.sentence)
+    assert to_plain_text(effect.sentence) == snapshot
 
 
 def test_loss_has_no_effect_if_a_copy_has_arrived(config):
     story = tell(act(config, 1, "duplicate 1", "pick 2", 1, "lose 1"))
-    assert to_plain_text(story.steps[-1].key_moment.sentence).endswith("is lost")
+    assert story.steps[-1].key_moment.step == next(
+        row.step for row in story.rows if row.kind == "lose"
+    )
 
 
 @pytest.mark.parametrize(("fault", "repair"), [("pause", "resume"), ("crash", "restart")])
@@ -189,27 +165,33 @@ def test_partition_names_its_losses_beside_the_sentence_of_the_lecture(config):
                 yield send, "device 0 ticks"
 
     aside = to_plain_text(tell(act(config, 1, "isolate 1"), Sends).steps[1].above)
-    assert aside.startswith("Tick(n=0) from device 0 to device 1 is lost")
-    assert aside.endswith("Before that: device 0 ticks")
+    assert describes_event(aside, "lose")
+    assert "Tick(n=0)" in aside
+    assert aside.endswith("device 0 ticks")
 
 
-def test_healing_has_the_message_of_its_step_as_a_note(config):
+def test_healing_has_the_message_of_its_step_as_a_note(config, snapshot):
     partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r"}
     story = tell(with_scenario(config, partition=[partition]))
     healing = story.steps[next(row.step for row in story.rows if row.kind == "heal")]
-    assert to_plain_text(healing.above).startswith("Then: device 0 sends Tick")
+    assert describes_event(to_plain_text(healing.above), "send")
+    assert to_plain_text(healing.above) == snapshot
 
 
-def test_faults_of_one_step_share_its_headline(config):
+def test_faults_of_one_step_share_its_headline(config, snapshot):
     crashes = [{"device": 1, "at": "5r"}, {"device": 2, "at": "5r"}]
     story = tell(with_scenario(config, crash=crashes))
-    assert list_moments(story)[0] == "Device 1 crashes. Device 2 crashes"
+    step = next(step for step in story.steps if step.is_key_moment)
+    assert list_named_devices(step.sentence) == [1, 2]
+    assert list_moments(story)[0] == snapshot
 
 
-def test_copy_that_comes_too_late_is_told_when_its_destination_finishes():
+def test_copy_that_comes_too_late_is_told_when_its_destination_finishes(snapshot):
     config = act(RunConfig(0, "PingPong", "sync", 3, seed=1), 1, "duplicate 1")
-    ending = "Device 1 finishes without receiving a copy of ping from device 0"
-    assert_moments(config, "is duplicated", ending)
+    duplication, effect = list_moments(tell(config))
+    assert describes_event(duplication, "duplicate")
+    assert describes_event(effect, "end:unreceived")
+    assert effect == snapshot
 
 
 def test_search_passes_a_fault_from_before_the_first_step(config):
@@ -229,24 +211,28 @@ def test_export_shows_a_fault_from_before_the_first_step_at_step_0(config):
 
 def test_hold_of_an_adversary(config):
     attack = Attack(faults=(Fault("hold", lasts=5 * ROUND, message=SECOND_TICK),))
-    endings = ("is held back", "released", "finally receives Tick(n=1) from device 0")
-    assert_moments(replace(config, attack=attack), *endings)
+    hold, release, effect = list_moments(tell(replace(config, attack=attack)))
+    assert describes_event(hold, "delay:hold")
+    assert describes_event(release, "delay:released")
+    assert has_template(effect, wording_of_effect("delay", "receive").sentence)
+    assert "Tick(n=1)" in effect
 
 
-def test_lie_of_a_scenario(config):
+def test_lie_of_a_scenario(config, snapshot):
     liar = {"device": 0, "behaviour": "corrupt"}
     lie, effect = list_moments(tell(with_scenario(config, byzantine=[liar])))
-    assert lie.startswith("Device 0 (byzantine) lies: it sends Tick")
-    assert effect.startswith("Device 1 receives a lie from device 0")
+    assert describes_event(lie, "corrupt:lie")
+    assert (lie, effect) == snapshot
 
 
 def test_lossy_scenario_has_few_key_moments(config):
     story = tell(with_scenario(config, loss=0.5))
     assert sum(row.kind == "lose" for row in story.rows) > 10
-    assert sum(text.endswith("is lost") for text in list_moments(story)) == KeyMoments.max_per_topic
+    losses = [text for text in list_moments(story) if describes_event(text, "lose")]
+    assert len(losses) == KeyMoments.max_per_topic
 
 
-def test_sentence_of_the_lecture_follows_the_effect(config):
+def test_sentence_of_the_lecture_follows_the_effect(config, snapshot):
     class Ticks(KeyMoments):
         def describe(self, turn):
             for receipt in turn.received():
@@ -254,7 +240,9 @@ def test_sentence_of_the_lecture_follows_the_effect(config):
                     yield receipt, "device 1 has the first tick"
 
     story = tell(act(config, 1, "delay 1"), Ticks)
-    assert list_moments(story)[-1] == "A late message arrives. Device 1 has the first tick"
+    moment = list_moments(story)[-1]
+    assert moment.endswith("1 has the first tick")
+    assert moment == snapshot
 
 
 def test_search_and_jump_agree_with_the_story(config):
@@ -278,41 +266,49 @@ def test_every_fault_has_a_sentence_for_its_effect(fault):
 def test_copy_is_labeled_as_one_even_after_a_latency(config):
     story = tell(with_scenario(config, duplicate=1.0, latency="2r:3r"))
     receipts = {row.text for row in story.rows if row.kind == "receive"}
-    assert {"Tick(n=0)", "Tick(n=0) (copy)"} <= receipts
+    assert {"Tick(n=0)", f"Tick(n=0){COPY_SUFFIX}"} <= receipts
 
 
 def test_abbreviation_of_a_copy_keeps_its_suffix():
-    assert list_abbreviations("Promise number 2000 (copy)", 18, len) == ["Promise … (copy)"]
+    width = len(f"Promise …{COPY_SUFFIX}") + 2
+    abbreviations = list_abbreviations(f"Promise number 2000{COPY_SUFFIX}", width, len)
+    assert abbreviations == [f"Promise …{COPY_SUFFIX}"]
 
 
 def test_hold_is_tagged_with_the_word_of_the_menu(config):
     rows = tell(act(config, 1, "hold 1")).rows
-    assert [format_user_action(row) for row in rows if row.by_person] == [
-        "you: hold back Tick(n=0)"
-    ]
+    (label,) = (format_user_action(row) for row in rows if row.by_person)
+    assert label.endswith(f"{format_action_title('hold').lower()} Tick(n=0)")
 
 
-def test_deadlock_after_a_loss_marks_all_who_wait():
+def test_deadlock_after_a_loss_marks_all_who_wait(snapshot):
     config = RunConfig(4, "RicartAgrawala", "async", 3, seed=1, exercises=SOLUTIONS)
     failure = describe_end(act(config, 7, "lose 5")).failure
-    assert to_plain_text(failure.sentence).startswith("All 3 devices wait forever")
+    assert to_plain_text(failure.sentence) == snapshot
     assert failure.devices == (0, 1, 2)
     assert failure.waits == ((0, 1), (0, 2), (1, 0), (2, 1))
 
 
-def test_failure_names_the_delay_and_the_network_without_an_option():
+def test_failure_names_the_delay_and_the_network_without_an_option(snapshot):
     config = RunConfig(4, "Bully", "async", 4, seed=1, exercises=SOLUTIONS)
     failure = describe_end(act(config, 9, "delay 9", "timeout 2")).failure
-    assert "after a delayed message and an early timeout" in to_plain_text(failure.sentence)
-    assert failure.beyond.startswith("The checks of this exercise assume a synchronous network")
+    assert failure.follows_user_fault
+    assert "--" not in failure.beyond
+    assert (to_plain_text(failure.sentence), failure.beyond) == snapshot
 
 
-def test_end_names_the_property_that_had_nothing_to_check():
+def test_end_names_the_property_that_had_nothing_to_check(snapshot):
     config = RunConfig(19, "TwoPhaseCommit", "async", 3, seed=1, exercises=SOLUTIONS)
-    assert "” had nothing to check (" in describe_end(act(config, 10, "lose 6")).detail
+    end = describe_end(act(config, 10, "lose 6"))
+    idle_lights = [light for light in end.lights if light.outcome == NOTHING_TO_JUDGE]
+    assert any(light.name in end.detail for light in idle_lights)
+    assert end.detail == snapshot
 
 
-def test_menu_says_which_request_is_not_possible():
+def test_menu_says_which_request_is_not_possible(snapshot):
     config = RunConfig(19, "TwoPhaseCommit", "async", 3, seed=1, exercises=SOLUTIONS)
-    note = explain_missing_request(tell(config).steps[10], 1)
-    assert note.startswith("“Close the account” is not possible: it is too late")
+    step = tell(config).steps[10]
+    reasons = {(refusal.device, refusal.action): refusal.reason for refusal in step.refusals}
+    note = explain_missing_request(step, 1)
+    assert reasons[1, "request close"] in note
+    assert note == snapshot

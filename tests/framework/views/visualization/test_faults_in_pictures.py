@@ -142,11 +142,13 @@ def test_a_slowdown_is_not_shown_as_a_pause():
     assert classify_for_flags(("pause", 0, 2, "3 times slower")) not in FLAG_CHANGES
 
 
-def test_a_changed_message_says_so_while_it_is_in_transit():
+def test_a_changed_message_says_so_while_it_is_in_transit(snapshot):
     told = story(2, ("send", 1, 0, 1, "yes"), ("delay", 1))
     send, fault = told.rows
     told = replace(told, rows=(send, replace(fault, kind="corrupt", text="no")))
-    assert "no instead of yes" in [shape.text for shape in drawn(told).shapes]
+    (label,) = (shape.text for shape in drawn(told).shapes if "yes" in shape.text)
+    assert "no" in label.split()
+    assert label == snapshot
 
 
 def test_no_message_in_transit_ends_left_of_the_past():
@@ -174,12 +176,14 @@ def test_a_message_that_the_user_delays_has_not_arrived_in_the_network():
     assert link.reach < 1
 
 
-def test_a_held_message_says_so_in_both_pictures():
-    told = story(3, ("send", 1, 0, 2, "a"), *relay(3))
+def test_a_held_message_says_so_in_both_pictures(snapshot):
+    told = story(3, ("send", 1, 0, 2, "Hi"), *relay(3))
     step = replace(told.steps[-1], held=(1,))
-    assert "a (held back)" in [shape.text for shape in drawn(replace(told, steps=(step,))).shapes]
+    shapes = drawn(replace(told, steps=(step,))).shapes
+    (label,) = (shape.text for shape in shapes if "Hi" in shape.text)
+    assert label != "Hi"
     (note,) = BoardBuilder().build(step, told.rows, 1).notes
-    assert "1 held back" in [shape.text for shape in note.shapes]
+    assert [label, *(shape.text for shape in note.shapes if shape.text)] == snapshot
 
 
 def test_a_restart_stands_to_the_right_of_a_message_that_was_lost_before():
@@ -195,7 +199,7 @@ def test_a_round_that_is_swapped_away_before_the_first_step_has_no_column():
 
 def test_the_name_of_a_cut_link_stays_at_its_mark():
     diagram = drawn(story(3, ("partition", None, "0 | 1"), *relay(8)), viewport=Viewport(90, 24))
-    (name,) = (shape for shape in diagram.shapes if shape.text.startswith("cut link"))
+    (name,) = (shape for shape in diagram.shapes if "0–1" in shape.text)
     assert abs(name.at[0] - diagram.grid.row_to_x(0)) < 5
 
 

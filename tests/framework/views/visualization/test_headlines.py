@@ -11,6 +11,11 @@ from emulators.views.export.captioned_run import load_captioned_run
 from emulators.views.visualization.device_menu import list_offers
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.sentences import to_plain_text
+from tests.framework.views.visualization.sentence_facts import (
+    describes_event,
+    list_named_devices,
+    list_named_messages,
+)
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 RAW_DATA = re.compile(r"\w=|\(\(|\b0x[0-9a-f]+|object at|\w_\w|[a-z]Message\b")
@@ -54,47 +59,51 @@ def test_no_reason_is_taken_for_the_opposite_fact(number):
             assert key.replace("* in ", "* not in ") in keys[:position]
 
 
-def test_a_sentence_names_the_devices_in_a_mark():
-    headlines = [
-        to_plain_text(step.sentence) for step in load_captioned_run(BUILTIN_COURSE[16]).steps
-    ]
-    assert "Device 1 queues the request from device 5" in headlines
-    assert "Device 3 queues the request from itself" in headlines
+def test_a_sentence_names_the_devices_in_a_mark(snapshot):
+    sentences = {}
+    for step in load_captioned_run(BUILTIN_COURSE[16]).steps[1:]:
+        if any(mark.name == "queue" and mark.new for mark in step.devices[step.actor].marks):
+            sentences.setdefault(step.actor, step.sentence)
+    assert list_named_devices(sentences[1]) == [1, 5]
+    assert list_named_devices(sentences[3]) == [3, 3]
+    assert [to_plain_text(sentences[device]) for device in (1, 3)] == snapshot
 
 
 @pytest.mark.slow
-def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned():
+def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned(snapshot):
     config = RunConfig(16, "Sanders", "async", 4, 1)
     steps = live_steps(config, "request 0 enter", "request 3 enter", 20)
-    headlines = [to_plain_text(step.sentence) for step in steps]
-    assert any(line.startswith("Device 1 had not voted, so it sends ") for line in headlines)
-    assert not any("it changes current" in to_plain_text(step.above) for step in steps)
+    vote = next(
+        step for step in steps if step.actor == 1 and "Yes" in list_named_messages(step.sentence)
+    )
+    assert to_plain_text(vote.sentence) == snapshot
+    assert not any("current" in to_plain_text(step.above) for step in steps)
 
 
-def paxos_headlines():
-    config = RunConfig(6, "PAXOS", "sync", 3, 1, SOLUTIONS)
-    return [to_plain_text(step.sentence) for step in live_steps(config, "request 0 propose", 10)]
+def paxos_steps():
+    return live_steps(RunConfig(6, "PAXOS", "sync", 3, 1, SOLUTIONS), "request 0 propose", 10)
 
 
 @pytest.mark.slow
-def test_the_sends_of_a_broadcast_are_told_as_one():
-    assert paxos_headlines()[2:5] == [
-        "Device 0 sends Prepare #0 to itself",
-        "Device 0 sends Prepare #0 to devices 0 and 1",
-        "Device 0 sends Prepare #0 to all",
-    ]
+def test_the_sends_of_a_broadcast_are_told_as_one(snapshot):
+    sentences = [step.sentence for step in paxos_steps()[2:5]]
+    assert [list_named_messages(sentence) for sentence in sentences] == [["Prepare #0"]] * 3
+    assert [to_plain_text(sentence) for sentence in sentences] == snapshot
 
 
-def test_an_outcome_is_told_with_the_message_that_has_led_to_it():
-    assert "Device 1 receives Prepare #0 and promises #0" in paxos_headlines()
+def test_an_outcome_is_told_with_the_message_that_has_led_to_it(snapshot):
+    receipt = next(step for step in paxos_steps() if step.actor == 1)
+    assert list_named_messages(receipt.sentence) == ["Prepare #0"]
+    assert to_plain_text(receipt.sentence) == snapshot
 
 
-def test_a_device_that_is_shown_with_the_token_is_not_said_to_lack_it():
+def test_a_device_that_is_shown_with_the_token_is_not_said_to_lack_it(snapshot):
     config = RunConfig(4, "SuzukiKasami", "sync", 4, 1, SOLUTIONS)
     steps = live_steps(config, "request 1 enter", "request 2 enter", 12)
-    (step,) = (step for step in steps if "is about to send Token" in to_plain_text(step.above))
+    step = next(step for step in steps if "Token" in to_plain_text(step.above))
     assert any(mark.kind == "holds" for mark in step.devices[0].marks)
-    assert to_plain_text(step.sentence).startswith("Device 0 receives REQUEST")
+    assert describes_event(to_plain_text(step.sentence), "receive")
+    assert to_plain_text(step.above) == snapshot
 
 
 def test_a_step_with_nothing_to_add_has_no_second_line():

@@ -13,6 +13,7 @@ from emulators.views.visualization.annotation_search import seek_annotation
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.sentences import to_plain_text
 from emulators.views.visualization.step_filter import StepFilter
+from tests.framework.views.visualization.sentence_facts import describes_event
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 PAXOS = RunConfig(6, "PAXOS", "sync", 3, 2, SOLUTIONS)
@@ -42,7 +43,7 @@ def test_a_key_moment_is_the_headline_of_its_step_and_stays_until_the_end():
     step = story.steps[moment.step]
     assert to_plain_text(moment.sentence) == "Device 1 goes from -1 to 2"
     assert step.sentence == moment.sentence
-    assert to_plain_text(step.above).startswith("Device 1 receives ")
+    assert describes_event(to_plain_text(step.above), "receive")
     assert {step.key_moment for step in story.steps[: moment.step]} == {None}
     assert {step.key_moment for step in story.steps[moment.step :]} == {moment}
 
@@ -75,7 +76,7 @@ def test_a_lecture_that_raises_gets_one_warning_and_no_key_moment(capsys):
             yield turn.last, turn.device.no_such_attribute
 
     assert story_with(Broken).steps[-1].key_moment is None
-    assert capsys.readouterr().err.count("without its key_moments") == 1
+    assert capsys.readouterr().err.count("no_such_attribute") == 1
 
 
 @pytest.mark.slow
@@ -100,7 +101,8 @@ def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
     with closing(stepper), closing(Lookahead()) as lookahead:
         *_, number = seek_annotation(config, stepper, "key moment")
         step = lookahead.describe_step(config, stepper, number)
-        assert " rejects " in to_plain_text(step.sentence)
+        assert step.is_key_moment
+        assert not any(mark.changed for view in step.devices for mark in view.marks)
         assert StepFilter(changes=True).stops_at(step, lookahead.rows[step.event])
 
 

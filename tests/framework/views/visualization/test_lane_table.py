@@ -17,6 +17,7 @@ from tests.framework.views.visualization.networks import (
     step_of,
     texts,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 SERVER = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([], 0)}}
 RING = ((0, 1), (1, 2), (2, 3), (3, 0))
@@ -94,11 +95,13 @@ def test_a_value_that_has_just_changed_is_never_the_one_that_is_folded():
     assert "99" in texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[1]))
 
 
-def test_what_the_network_draws_as_red_lines_is_said_in_words():
+def test_what_the_network_draws_as_red_lines_is_said_in_words(snapshot):
     step = parted(step_of([{}] * 5), ((3,), (4,)))
     step = replace(step, failure=Failure("deadlock", (), 1, waits=((0, 1), (0, 2))))
-    said = texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[0], can_heal=True))
-    assert {"waits for 1, 2", "cut from 4", "cut from 3", "Heal"} <= set(said)
+    table = lane_table_of(LaneBoardBuilder().build(step), CARDS[0], can_heal=True)
+    said = [text for text in texts(table) if not text.isdecimal()]
+    assert {(1, 2), (3,), (4,)} <= {tuple(list_numbers(text)) for text in said}
+    assert said == snapshot
 
 
 @pytest.mark.slow

@@ -22,53 +22,48 @@ IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
 
 
 @pytest.mark.parametrize(
-    ("lights", "has_ended", "text", "tone"),
+    ("lights", "has_ended", "tone"),
     [
-        ([OPEN_SO_FAR, IDLE], False, "✓ no violation so far", "good"),
-        ([HOLDS, HOLDS, HOLDS], True, "✓ all 3 properties hold", "good"),
-        ([HOLDS, HOLDS, IDLE], True, "✓ 2 properties hold", "good"),
-        ([IDLE, IDLE], True, "○ nothing to check", ""),
-        ([HOLDS, OPEN_SO_FAR, OPEN_SO_FAR], True, "○ 2 properties not checked", "open"),
-        ([OPEN_SO_FAR, UNJUDGED], False, "○ “termination”: not checked", "open"),
-        ([HOLDS, UNJUDGED, BLOCKED], True, "○ the check “all decide” is blocked", "open"),
-        ([HOLDS, BLOCKED, VIOLATED], False, "✗ not true: “Every word is counted”", "bad"),
-        ([HOLDS, DEADLOCK], True, "✗ deadlock", "bad"),
-        ([HOLDS, RAISED], True, "✗ error", "bad"),
+        pytest.param([OPEN_SO_FAR, IDLE], False, "good", id="so far"),
+        pytest.param([HOLDS, HOLDS, HOLDS], True, "good", id="all hold"),
+        pytest.param([HOLDS, HOLDS, IDLE], True, "good", id="some hold"),
+        pytest.param([IDLE, IDLE], True, "", id="idle"),
+        pytest.param([HOLDS, OPEN_SO_FAR, OPEN_SO_FAR], True, "open", id="left open"),
+        pytest.param([OPEN_SO_FAR, UNJUDGED], False, "open", id="not judged"),
+        pytest.param([HOLDS, UNJUDGED, BLOCKED], True, "open", id="blocked"),
+        pytest.param([HOLDS, BLOCKED, VIOLATED], False, "bad", id="violated"),
+        pytest.param([HOLDS, DEADLOCK], True, "bad", id="deadlock"),
+        pytest.param([HOLDS, RAISED], True, "bad", id="raised"),
     ],
 )
-def test_the_indicator_names_the_worst_outcome(lights, has_ended, text, tone):
+def test_the_indicator_names_the_worst_outcome(lights, has_ended, tone, snapshot):
     label = list_indicator_labels(lights, has_ended)[0]
-    assert (label.text, label.tone) == (text, tone)
+    assert label.tone == tone
+    assert label.text == snapshot
 
 
-def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line():
-    assert list_indicator_labels([DEADLOCK, VIOLATED], True) == [
-        ("✗ not true: “Every word is counted”, and 1 more", "bad", 7),
-        ("✗ the check “word counts” fails, and 1 more", "bad", 7),
-        ("✗ 2 checks fail", "bad", 7),
-    ]
+def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line(snapshot):
+    labels = list_indicator_labels([DEADLOCK, VIOLATED], True)
+    assert {(label.tone, label.step) for label in labels} == {("bad", 7)}
+    assert [label.text for label in labels] == snapshot
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("run", "actions", "text"),
+    ("run", "actions", "tone"),
     [
-        ((6, "PAXOS", "sync", 5), [], "✓ all 7 properties hold"),
-        (
-            (6, "PAXOS", "sync", 5),
-            ["crash 4"],
-            "○ 7 properties hold; some checks do not apply to device 4",
+        pytest.param((6, "PAXOS", "sync", 5), [], "good", id="no fault"),
+        pytest.param((6, "PAXOS", "sync", 5), ["crash 4"], "open", id="exempt device"),
+        pytest.param(
+            (10, "BlockchainNetwork", "sync", 4), ["partition 0 1"], "open", id="partition of 4"
         ),
-        ((10, "BlockchainNetwork", "sync", 4), ["partition 0 1"], "○ "),
-        ((10, "BlockchainNetwork", "sync", 6), ["partition 0 1"], "○ "),
-        (
-            (10, "BlockchainNetwork", "sync", 4),
-            ["crash 0"],
-            "○ 3 properties hold; the run has failed",
+        pytest.param(
+            (10, "BlockchainNetwork", "sync", 6), ["partition 0 1"], "open", id="partition of 6"
         ),
+        pytest.param((10, "BlockchainNetwork", "sync", 4), ["crash 0"], "open", id="failed run"),
     ],
 )
-def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text):
+def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, tone, snapshot):
     config, stepper = in_steps(with_default_checks(RunConfig(*run, 1, ROOT / "tests/solutions")))
     with closing(stepper), closing(Lookahead()) as lookahead:
         for action in actions:
@@ -76,8 +71,8 @@ def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text)
         stepper.finish()
         end = lookahead.describe_step(config, stepper, stepper.position)
     label = list_indicator_labels(end.lights, end.is_end, end.failure, end.caveat)[0]
-    assert label.text.startswith(text)
-    assert " hold" not in end.detail
+    assert label.tone == tone
+    assert (label.text, end.detail) == snapshot
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """Where a live run goes after the user's actions, and what it says there."""
 
+import re
 from contextlib import ExitStack, closing
 from dataclasses import replace
 
@@ -12,6 +13,11 @@ from emulators.views.visualization.lookahead import Lookahead, NoChange
 from emulators.views.visualization.sentences import to_plain_text
 from emulators.views.visualization.why_questions.inquiry import Inquiry
 from tests.exercises.test_key_moments import SOLUTIONS, edited, key_moments, solved
+from tests.framework.views.visualization.sentence_facts import (
+    describes_event,
+    list_named_devices,
+    list_numbers,
+)
 
 COMMIT = solved(19, "TwoPhaseCommit", "sync", 4)
 MUTEX = solved(4, "RicartAgrawala", "sync", 3)
@@ -40,25 +46,32 @@ def play():
         yield play_moves
 
 
-def read_step(config, stepper):
+def describe_step(config, stepper):
     with closing(Lookahead()) as lookahead:
-        step = lookahead.describe_step(config, stepper, stepper.position)
-    return f"{to_plain_text(step.sentence)}\n{to_plain_text(step.above)}"
+        return lookahead.describe_step(config, stepper, stepper.position)
+
+
+def read_step(config, stepper):
+    step = describe_step(config, stepper)
+    return to_plain_text(step.sentence), to_plain_text(step.above)
 
 
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("closed_bank", [-1, 1, 2, 3])
-def test_the_coordinator_decides_before_it_tells_any_bank(play, tmp_path, closed_bank):
+def test_the_coordinator_decides_before_it_tells_any_bank(play, tmp_path, closed_bank, snapshot):
     config = edited(COMMIT, tmp_path, "CLOSED = -1", f"CLOSED = {closed_bank}")
     config, stepper = play(config, "request 0 begin", "Z")
-    assert "The coordinator decides" in read_step(config, stepper)
+    step = describe_step(config, stepper)
+    assert (step.is_key_moment, step.actor) == (True, 0)
+    assert to_plain_text(step.sentence) == snapshot
     assert not any(message.envelope.is_a("Decision") for message in stepper.waiting())
 
 
 @pytest.mark.slow
-def test_a_restarted_coordinator_does_not_decide_again(play):
+def test_a_restarted_coordinator_does_not_decide_again(play, snapshot):
     run = play(COMMIT, "request 0 begin", "Z", "crash 0", "Z", "restart 0", "Z")
-    assert "sends its earlier decision to commit" in read_step(*run)
+    headline, _ = read_step(*run)
+    assert headline == snapshot
 
 
 def test_after_the_last_key_moment_z_goes_to_where_the_run_rests(play):
@@ -73,9 +86,13 @@ def test_until_key_moment_accepts_no_other_step(play):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("first", "second"), [(1, 2), (2, 1)])
-def test_successive_requests_are_concurrent_also_in_a_replay(play, tmp_path, first, second):
+def test_successive_requests_are_concurrent_also_in_a_replay(
+    play, tmp_path, first, second, snapshot
+):
     run = play(MUTEX, f"request {first} enter", f"request {second} enter", "Z")
-    assert "Device 1 enters before device 2: same stamp" in read_step(*run)
+    headline = describe_step(*run).sentence
+    assert list_named_devices(headline)[:2] == [1, 2]
+    assert to_plain_text(headline) == snapshot
     save_recording(*run, tmp_path / "run.jsonl")
     config, replay = open_recording(tmp_path / "run.jsonl", SOLUTIONS)
     with closing(replay):
@@ -90,29 +107,37 @@ def test_an_extra_turn_does_not_disturb_an_algorithm(play, algorithm):
     assert not stepper.emulator.failures
 
 
-def test_a_request_that_arrives_after_the_last_grant_does_not_lose_by_its_stamp():
+def test_a_request_that_arrives_after_the_last_grant_does_not_lose_by_its_stamp(snapshot):
     # The requests of a script get no extra turn.
     moments = key_moments(MUTEX, "request 2 enter", "request 1 enter", 12)
-    assert moments[0] == "Device 2 enters: all others have granted its request"
+    assert list_numbers(moments[0]) == [2]
+    assert moments[0] == snapshot
 
 
-def test_a_holder_that_crashes_is_not_said_to_leave(play):
-    text = read_step(*play(MUTEX, "request 1 enter", "request 2 enter", "Z", 1, "crash 1"))
-    assert "Device 1 was still in the critical section" in text
+def test_a_holder_that_crashes_is_not_said_to_leave(play, snapshot):
+    _, note = read_step(*play(MUTEX, "request 1 enter", "request 2 enter", "Z", 1, "crash 1"))
+    assert not describes_event(note, "leave")
+    assert note == snapshot
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("crashes", [(), ("crash 4", "crash 5")])
-def test_a_waiting_run_names_a_request_only_if_it_is_open(play, crashes):
-    run = play(solved(15, "ReplicationNetwork", "sync", 7), *crashes, "request 3 read", 100)
-    assert ("Client 3's “read” is still open" in read_step(*run)) == bool(crashes)
+@pytest.mark.parametrize("crashes", [(), ("crash 4", "crash 5")], ids=["answered", "open"])
+def test_a_waiting_run_names_a_request_only_if_it_is_open(play, crashes, snapshot):
+    config = solved(15, "ReplicationNetwork", "sync", 7)
+    config, stepper = play(config, *crashes, "request 3 read", 100)
+    assert stepper.is_waiting
+    headline, _ = read_step(config, stepper)
+    assert ("read" in re.findall(r"\w+", headline)) == bool(crashes)
+    assert headline == snapshot
 
 
 def test_a_live_election_says_that_run_is_a_coroutine(play, tmp_path):
     methods = "async def run(self): ...\n    def start_election("
     config = edited(BULLY, tmp_path, "def start_election(", methods)
     _, stepper = play(config, "request 0 elect", 20)
-    assert "a coroutine" in stepper.emulator.failures[0].problem
+    failure = stepper.emulator.failures[0]
+    assert "run()" in failure.problem
+    assert "async" in failure.hint
 
 
 @pytest.mark.slow
@@ -121,15 +146,16 @@ def test_why_gives_the_old_value_that_was_shown(play):
     run = play(solved(20, "SharedCounter", "sync", 3), "isolate 0", *updates, 25, "heal", "Z", "Z")
     with closing(Lookahead()) as lookahead:
         inquiry = Inquiry(*run, lookahead)
-        assert "from 1 to 5" in inquiry.answer(inquiry.parse_question("0 mark value")).fact
+        fact = inquiry.answer(inquiry.parse_question("0 mark value")).fact
+    assert list_numbers(fact)[-2:] == [1, 5]
 
 
-@pytest.mark.parametrize(
-    ("action", "reason"), [("crash 2", "it has crashed"), ("restart 2", "it was restarted")]
-)
-def test_only_a_device_that_is_down_is_exempt_as_crashed(play, action, reason):
+@pytest.mark.parametrize("action", ["crash", "restart"])
+def test_only_a_device_that_is_down_is_exempt_as_crashed(play, action, snapshot):
     config = replace(BULLY, checks=("leader_known",))
-    _, stepper = play(config, "request 0 elect", 50, action, 50, "end", 50)
+    _, stepper = play(config, "request 0 elect", 50, f"{action} 2", 50, "end", 50)
     (guard,) = stepper.emulator.properties
     guard.end(stepper.emulator)
-    assert guard.verdict().exempt == {2: reason}
+    exempt = guard.verdict().exempt
+    assert exempt.keys() == {2}
+    assert exempt[2] == snapshot

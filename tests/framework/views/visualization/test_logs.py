@@ -7,6 +7,7 @@ from emulators.execution.course.declaration import Picture
 from emulators.execution.runs.run import RunConfig, prepared
 from emulators.views.export.run_data import RunRecorder
 from emulators.views.visualization.network.board import BoardBuilder
+from emulators.views.visualization.network.cell_tiles import draw_log_legend
 from emulators.views.visualization.network.font_size import FontSizeChooser
 from emulators.views.visualization.network.layout_canvas import crosses
 from emulators.views.visualization.network.link_layout import Flight
@@ -37,8 +38,9 @@ def test_the_type_gets_smaller_before_the_legend_is_left_out():
     def lay_out(em):
         return picture_of(STEP, size=(740 / em, 400 / em))
 
-    assert "not yet" not in texts(lay_out(22))
-    assert {"not yet", "term 3"} <= {*texts(FontSizeChooser(16).choose(740, 400, 22, lay_out)[1])}
+    legend = {shape.text for shape in draw_log_legend().shapes if shape.kind == "text"}
+    assert legend.isdisjoint(texts(lay_out(22)))
+    assert {*legend, "term 3"} <= {*texts(FontSizeChooser(16).choose(740, 400, 22, lay_out)[1])}
 
 
 def test_a_row_of_one_line_says_the_terms_in_short():

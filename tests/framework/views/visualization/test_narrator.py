@@ -11,6 +11,7 @@ from emulators.execution.runs.run import RunConfig, in_steps
 from emulators.views.export.repeated_run import run_again
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.narration.state_reader import DeviceStateReader
+from tests.framework.views.visualization.sentence_facts import list_named_messages
 
 PROGRAM = """
 import random, time
@@ -91,20 +92,22 @@ def test_plain_data_becomes_a_mark(program, appearance, seen):
 
 
 @pytest.mark.parametrize(
-    ("appearance", "said"),
+    ("appearance", "fact"),
     [
-        ('{"pips": {"votes": 2}}', '"pips" must look like {"votes": (2, 5)}'),
-        ('{"dots": {"knows": ["a"]}}', '"dots" must look like'),
-        ('{"value": {"term": 2}}', 'did you mean "values"?'),
-        ('{"dots": {"yes": {0: True, 1: False}}}', '"dots" must look like'),
-        ('{"points": {"vote": 7}}', "names device 7, which does not exist"),
-        ("self.medium.send(Hello(0, 1))", "it must only read"),
-        ("__import__('sys').exit()", "SystemExit"),
-        ('"leader"', "must return a dictionary"),
+        pytest.param('{"pips": {"votes": 2}}', '{"votes": (2, 5)}', id="pips"),
+        pytest.param('{"dots": {"knows": ["a"]}}', "dots", id="dots of texts"),
+        pytest.param('{"value": {"term": 2}}', "values", id="misspelled"),
+        pytest.param('{"dots": {"yes": {0: True, 1: False}}}', "dots", id="dots of a dictionary"),
+        pytest.param('{"points": {"vote": 7}}', "7", id="unknown device"),
+        pytest.param("self.medium.send(Hello(0, 1))", "appearance", id="send"),
+        pytest.param("__import__('sys').exit()", "SystemExit", id="exit"),
+        pytest.param('"leader"', "appearance", id="no dictionary"),
     ],
 )
-def test_a_wrong_mark_is_told_beside_its_device(program, appearance, said):
-    assert said in steps(program(appearance), [0])[0].devices[0].text
+def test_a_wrong_mark_is_told_beside_its_device(program, appearance, fact, snapshot):
+    text = steps(program(appearance), [0])[0].devices[0].text
+    assert fact in text
+    assert text == snapshot
 
 
 def test_a_step_shows_what_its_message_changes_and_not_what_a_later_timeout_does(program):
@@ -119,10 +122,11 @@ def test_a_change_is_marked_for_one_step_only(program):
     assert not after.devices[received.actor].marks[0].changed
 
 
-def test_messages_sent_in_a_row_are_one_broadcast(program):
+def test_messages_sent_in_a_row_are_one_broadcast(program, snapshot):
     first, last = steps(program(), [1, 2])
     assert (first.is_inner, last.is_inner) == (True, False)
-    assert words(last.broadcast.sentence) == "Device 0 sends Hello to all others"
+    assert len(last.broadcast.rows) == 2
+    assert words(last.broadcast.sentence) == snapshot
 
 
 @pytest.mark.slow
@@ -184,8 +188,8 @@ for value in (1, True, 1.0) if self.index == 0 else ():
     message.value = value
     self.medium.send(message)
 """
-    said = [words(step.sentence).split()[3] for step in steps(program(run=run), [1, 2, 3])]
-    assert said == ["Hello(value=1)", "Hello(value=True)", "Hello(value=1.0)"]
+    said = [list_named_messages(step.sentence) for step in steps(program(run=run), [1, 2, 3])]
+    assert said == [["Hello(value=1)"], ["Hello(value=True)"], ["Hello(value=1.0)"]]
 
 
 def test_a_device_that_answers_is_inspected_once_at_its_send(program, monkeypatch):

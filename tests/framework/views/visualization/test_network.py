@@ -72,17 +72,15 @@ VALUES = {"role": "peer", "values": {"a": 1, "b": 2, "c": 3, "d": 4}}
 
 
 @pytest.mark.parametrize(
-    ("count", "roles", "firsts", "folded"),
-    [
-        (6, 6, 6, "+1 more"),
-        (12, 12, 12, "click to show everything"),
-        (13, 2, 1, "13 of 13"),
-    ],
+    ("count", "roles", "firsts"), [(6, 6, 6), (12, 12, 12), (13, 2, 1)], ids=["6", "12", "13"]
 )
-def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts, folded):
+def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts, snapshot):
     said = texts(picture_of(step_of([VALUES] * count, actor=0), size=(38, 41)))
     assert (said.count("peer"), said.count("a"), said.count("d")) == (roles, firsts, 1)
-    assert folded in said
+    own_texts = {"peer", *VALUES["values"]}
+    notes = {text for text in said if text not in own_texts and not text.isdecimal()}
+    assert notes
+    assert sorted(notes) == snapshot
 
 
 def test_a_larger_frame_shows_more_marks():

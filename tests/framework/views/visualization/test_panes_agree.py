@@ -8,11 +8,14 @@ import pytest
 
 from emulators.execution.runs.run import RunConfig, in_steps
 from emulators.views.visualization.lookahead import Lookahead
+from emulators.views.visualization.narration.reasons import NO_ANSWER
 from emulators.views.visualization.narration.scene import Scene
 from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
+from tests.framework.views.visualization.sentence_facts import has_template
 
 MAX_STEPS = 120
+PAYLOAD = r"\d+#\d+"
 RUNS = [
     (2, "RipCommunication", 5),
     (4, "Centralised", 4),
@@ -30,7 +33,8 @@ RUNS = [
     (16, "Sanders", 4),
     (18, "Replication", 6),
 ]
-# What a headline claims, and what the row of its device must then match.
+# What a headline claims, and what the row of its device must then match. A snapshot lists the
+# claims that each run makes, so that its diff shows if a rewording has put one out of use.
 CLAIMS = {
     r"delivers (\d+#\d+)": r"delivered=[^;]*\b{}\b",
     r"holds back (\d+#\d+)": r"held back=[^;]*\b{}\b",
@@ -73,38 +77,42 @@ def describe_run(config, actions=()):
 
 
 @pytest.fixture
-def snapshots(monkeypatch):
+def real_states(monkeypatch):
     """Each device's row and attributes, in all the combinations that it has really had."""
-    snapshots = set()
+    real_states = set()
     take_snapshot = Scene.take_snapshot
 
     def take_and_record(scene, index, *arguments, **options):
         snapshot = take_snapshot(scene, index, *arguments, **options)
-        snapshots.add((index, format_row(snapshot.marks), list_attributes(snapshot.state.lines)))
+        real_states.add((index, format_row(snapshot.marks), list_attributes(snapshot.state.lines)))
         return snapshot
 
     monkeypatch.setattr(Scene, "take_snapshot", take_and_record)
-    return snapshots
+    return real_states
 
 
-def check_table_against_state(step, snapshots):
+def check_table_against_state(step, real_states):
     for view in step.devices:
         shown = (view.index, format_row(view.marks), list_attributes(view.state))
-        assert shown in snapshots, f"step {step.number} shows a state that no device had"
+        assert shown in real_states, f"step {step.number} shows a state that no device had"
 
 
 def check_headline_against_table(step):
+    """Return the claims that the headline makes, after checking them."""
     headline = to_plain_text(step.sentence)
     view = step.devices[step.actor]
     row = " ".join([format_row(view.marks), *view.flags])
+    claims = set()
     for claim, evidence in CLAIMS.items():
         if match := re.search(claim, headline):
             assert re.search(evidence.format(*match.groups()), row), (step.number, headline, row)
+            claims.add(claim)
+    return claims
 
 
 def check_headline_against_arrows(step, rows):
     headline = to_plain_text(step.sentence)
-    if payloads := re.findall(r"\d+#\d+", headline):
+    if payloads := re.findall(PAYLOAD, headline):
         assert any(payload in rows[step.event].text for payload in payloads), headline
     if step.broadcast:
         assert len({rows[row].text for row in step.broadcast.rows}) == 1, headline
@@ -124,33 +132,40 @@ def check_token_is_somewhere(step, rows):
 @pytest.mark.slow
 @pytest.mark.parametrize(("timing", "seed"), [("sync", 1), ("async", 7)])
 @pytest.mark.parametrize(("lecture", "algorithm", "devices"), RUNS)
-def test_the_panes_of_each_step_agree(lecture, algorithm, devices, timing, seed, snapshots):
+def test_the_panes_of_each_step_agree(
+    lecture, algorithm, devices, timing, seed, real_states, snapshot
+):
     steps, rows = describe_run(RunConfig(lecture, algorithm, timing, devices, seed, SOLUTIONS))
+    claims = set()
     for step in steps:
-        check_table_against_state(step, snapshots)
-        check_headline_against_table(step)
+        check_table_against_state(step, real_states)
+        claims |= check_headline_against_table(step)
         check_headline_against_arrows(step, rows)
         check_token_is_somewhere(step, rows)
+    assert sorted(claims) == snapshot
 
 
 @pytest.mark.slow
 def test_a_relayed_payload_is_in_the_table_when_the_headline_delivers_it():
     config = RunConfig(5, "ReliableMulticast", "sync", 3, 1, SOLUTIONS)
     steps, _ = describe_run(config, actions=[(2, "crash 0")])
-    check_headline_against_table(next(step for step in steps if step.key_moment))
+    step = next(step for step in steps if step.key_moment and step.key_moment.lecture_sentence)
+    payload = re.search(PAYLOAD, to_plain_text(step.key_moment.lecture_sentence))[0]
+    assert re.search(rf"delivered=[^;]*\b{payload}\b", format_row(step.devices[step.actor].marks))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("algorithm", "devices", "reason"),
+    ("algorithm", "devices", "number"),
     [
-        ("RicartAgrawala", 3, "same stamp, so 1 goes first"),
-        ("SuzukiKasami", 4, "does not answer REQUEST, stamp 1: it has no token"),
+        pytest.param("RicartAgrawala", 3, 9, id="RicartAgrawala"),
+        pytest.param("SuzukiKasami", 4, 10, id="SuzukiKasami"),
     ],
 )
-def test_a_headline_gives_the_reason_that_is_the_lesson(algorithm, devices, reason):
+def test_a_headline_gives_the_reason_that_is_the_lesson(algorithm, devices, number, snapshot):
     steps, _ = describe_run(RunConfig(4, algorithm, "sync", devices, 1, SOLUTIONS))
-    assert any(reason in to_plain_text(step.sentence) for step in steps)
+    (step,) = (step for step in steps if step.number == number)
+    assert to_plain_text(step.sentence) == snapshot
 
 
 def test_maekawa_counts_each_grant_at_its_own_step():
@@ -183,4 +198,5 @@ def test_a_students_own_algorithm_gets_its_condition_as_the_reason(tmp_path):
     (tmp_path / "exercise1.py").write_text(VOTE, encoding="utf-8")
     steps, _ = describe_run(RunConfig(1, "Vote", "sync", 3, 1, tmp_path))
     headlines = [to_plain_text(step.sentence) for step in steps]
-    assert "Device 0 does not answer Ask: voted_for is 1" in headlines
+    refusal = next(headline for headline in headlines if has_template(headline, NO_ANSWER))
+    assert refusal.endswith("voted_for is 1")

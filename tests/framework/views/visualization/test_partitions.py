@@ -11,7 +11,7 @@ from emulators.views.visualization.history import EventIndex
 from emulators.views.visualization.network.board import BoardBuilder
 from emulators.views.visualization.network.lane_board import LaneBoardBuilder
 from emulators.views.visualization.partitions import combine_splits
-from emulators.views.visualization.sentences import format_event_row
+from emulators.views.visualization.sentences import format_event_row, format_user_action
 from emulators.views.visualization.shapes import Box, Point, distance_to_line
 from tests.framework.views.visualization.diagrams import HALL, PLAYED, drawn, story
 from tests.framework.views.visualization.networks import (
@@ -27,28 +27,31 @@ from tests.framework.views.visualization.networks import (
     step_of,
     texts,
 )
+from tests.framework.views.visualization.sentence_facts import describes_event
 
 SPLIT = (1, 2), (0, 3, 4)
 SIX_CUTS = tuple(((left,), (right,)) for left, right in itertools.product(*SPLIT))
+SPLIT_NAME = combine_splits((SPLIT,), 5).format_name("01234")
+NAME_OF_0_APART = combine_splits((((0,), (1, 2)),), 3).format_name("012")
 LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term 1")], 1)}}
 
 
 @pytest.mark.parametrize(
-    ("splits", "devices", "name"),
+    ("splits", "devices"),
     [
-        ((SPLIT,), 5, "partition 1 2 | 0 3 4"),
-        (SIX_CUTS, 5, "partition 1 2 | 0 3 4"),
-        (SIX_CUTS, 6, "6 cut links"),
-        ((((0,), (1,)), ((1,), (2,))), 5, "cut links 0–1, 1–2"),
-        ((((0, 1, 2), (3, 4)), ((0,), (1, 2, 3, 4))), 5, "partition 0 | 1 2 | 3 4"),
-        ((((3,), (4,)),), 5, "cut link 3–4"),
-        ((((0,), (1,)),), 2, "partition 0 | 1"),
-        ((((0,), (1,)), ((3,), (2,))), 5, "cut links 0–1, 2–3"),
-        ((((*range(30),), (*range(30, 99),)),), 99, "partition of 30 | 69 devices"),
+        pytest.param((SPLIT,), 5, id="split"),
+        pytest.param(SIX_CUTS, 5, id="six cuts"),
+        pytest.param(SIX_CUTS, 6, id="six cuts and a bridge"),
+        pytest.param((((0,), (1,)), ((1,), (2,))), 5, id="adjacent cuts"),
+        pytest.param((((0, 1, 2), (3, 4)), ((0,), (1, 2, 3, 4))), 5, id="two splits"),
+        pytest.param((((3,), (4,)),), 5, id="one cut"),
+        pytest.param((((0,), (1,)),), 2, id="the only link"),
+        pytest.param((((0,), (1,)), ((3,), (2,))), 5, id="separate cuts"),
+        pytest.param((((*range(30),), (*range(30, 99),)),), 99, id="crowd"),
     ],
 )
-def test_a_partition_has_one_name_however_it_was_made(splits, devices, name):
-    assert combine_splits(splits, devices).format_name(list(map(str, range(devices)))) == name
+def test_a_partition_has_one_name_however_it_was_made(splits, devices, snapshot):
+    assert combine_splits(splits, devices).format_name(list(map(str, range(devices)))) == snapshot
 
 
 @pytest.mark.parametrize("arrangement", ARRANGEMENTS)
@@ -60,7 +63,7 @@ def test_a_line_runs_between_devices_of_different_groups_in_every_layout(arrange
         way = [ends[0].interpolate(ends[1], part / 100) for part in range(100)]
         aways = (distance_to_line(at, Point(*ln[:2]), Point(*ln[2:])) for at in way for ln in lines)
         assert min(aways) < 0.25
-    assert texts(picture).count("partition 1 2 | 0 3 4") == 1
+    assert texts(picture).count(SPLIT_NAME) == 1
     assert box_of(*shapes(picture, text="Heal")).is_inside(picture.heal)
 
 
@@ -119,7 +122,7 @@ def test_the_diagram_has_lines_between_groups_at_which_lost_messages_end():
     )
     assert ys[0] < upper < ys[1] < ys[2] < lower < ys[3]
     assert [arrow.tip.y in (upper, lower) for arrow in diagram.lines] == [True, True]
-    assert [shape.text for shape in diagram.shapes].count("partition 1 2 | 0 3 4") == 1
+    assert [shape.text for shape in diagram.shapes].count(SPLIT_NAME) == 1
 
 
 def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
@@ -135,7 +138,7 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
     said = [
         {shape.text for shape in drawn(told, -1, HALL._replace(first=at)).shapes} for at in (0, 3)
     ]
-    assert ["partition 0 | 1 2" in texts for texts in said] == [True, False]
+    assert [NAME_OF_0_APART in texts for texts in said] == [True, False]
 
 
 def test_the_lanes_keep_their_order_during_a_partition_and_after_it():
@@ -169,9 +172,13 @@ def test_messages_that_are_lost_at_one_place_share_a_cross():
     assert len(shapes(picture_of(step, rows, size=(narrow, 27.0)), kind="line", width=0.28)) == 2
 
 
-def test_the_diagram_says_what_the_person_has_done():
+def test_the_diagram_says_what_the_person_has_done(snapshot):
     said = {shape.text for shape in drawn(PLAYED).shapes}
-    assert {"you: submit X", "you: time out", "you: crash", "you: heal", "cut link 3–4"} <= said
+    actions = [row for row in PLAYED.rows if row.kind in ("request", "timeout", "crash", "heal")]
+    labels = [format_user_action(row) for row in actions]
+    assert all(labels)
+    assert {*labels, combine_splits((((3,), (4,)),), 5).format_name("01234")} <= said
+    assert labels == snapshot
 
 
 def test_links_that_are_cut_at_one_moment_are_one_partition_also_after_going_back():
@@ -191,19 +198,22 @@ def test_a_move_to_the_other_side_is_no_heal():
     )
     told = story(3, *changes)
     rows = tuple(replace(row, step=min(row.step, 1), by_person=True) for row in told.rows)
-    assert "you: heal" not in {shape.text for shape in drawn(replace(told, rows=rows)).shapes}
+    heal_label = format_user_action(rows[1])
+    assert heal_label
+    assert heal_label not in {shape.text for shape in drawn(replace(told, rows=rows)).shapes}
 
 
 def test_the_name_of_a_partition_includes_a_client_that_has_had_no_part():
     told = story(3, ("partition", None, "0 | 1 2"))
     told = replace(told, steps=(replace(told.steps[0], spare_clients=(2,)),))
-    assert "partition 0 | 1 2" in {shape.text for shape in drawn(told).shapes}
+    assert NAME_OF_0_APART in {shape.text for shape in drawn(told).shapes}
 
 
-@pytest.mark.parametrize(("kind", "verb"), [("partition", "is cut"), ("heal", "works again")])
-def test_a_cut_link_is_not_called_a_partition(kind, verb):
+@pytest.mark.parametrize("kind", ["partition", "heal"])
+def test_a_cut_link_is_not_called_a_partition(kind, snapshot):
     event = EventRow(0, kind, 0, None, text="1 | 0")
-    assert format_event_row(event) == f"The link between devices 0 and 1 {verb}"
+    assert describes_event(format_event_row(event), f"{kind}:link")
+    assert format_event_row(event) == snapshot
 
 
 def test_a_cut_link_has_a_cross():

@@ -63,34 +63,42 @@ def test_a_typed_question_names_its_subject(text, subject):
     assert parse_question(text, STEP, ROWS) == subject
 
 
-def test_why_not_needs_a_number_at_a_timeout():
+def test_why_not_needs_a_number_at_a_timeout(snapshot):
     timeouts = [EventRow(row.row, "timeout", row.time, row.device) for row in ROWS]
-    with pytest.raises(UsageError, match="this step has no message"):
+    with pytest.raises(UsageError) as raised:
         parse_question("not", STEP, timeouts)
+    assert str(raised.value) == snapshot
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    "text",
     [
-        ("1 tabel[5]", "device 1 has no tabel at this step; did you mean table?"),
-        ("1 zzz", "it has table, seen, votes, best term"),
-        ("2 table", "there is no device 2; the devices are 0 to 1"),
-        ("not 2", "there is no message 2; the messages so far are 1 to 1"),
-        ("message 0", "there is no message 0"),
-        *(
-            (text, "cannot ask about")
-            for text in (
-                *("1 table[", "1 table.pop()", "1 table[1:2]", "1 table[[1]]", "1 table[1 + 1]"),
-                *("1 \0", "message x", "not that", "9" * 5000, f"1 table{'[' * 5000}"),
-            )
-        ),
+        pytest.param("1 tabel[5]", id="misspelled"),
+        pytest.param("1 zzz", id="unknown name"),
+        pytest.param("2 table", id="unknown device"),
+        pytest.param("not 2", id="later message"),
+        pytest.param("message 0", id="message 0"),
+        pytest.param("1 table[", id="malformed"),
+    ],
+)
+def test_a_question_about_nothing_gets_one_line(text, snapshot):
+    with pytest.raises(UsageError) as raised:
+        parse_question(text, STEP, ROWS)
+    assert str(raised.value) == snapshot
+    assert len(str(raised.value)) < 200
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("1 table.pop()", "1 table[1:2]", "1 table[[1]]", "1 table[1 + 1]"),
+        *("1 \0", "message x", "not that", "9" * 5000, f"1 table{'[' * 5000}"),
     ],
     ids=lambda text: ascii(text[:20]),
 )
-def test_a_question_about_nothing_gets_one_line(text, said):
-    with pytest.raises(UsageError) as raised:
+def test_a_malformed_question_gets_one_line_with_examples(text):
+    with pytest.raises(UsageError, match="why message 7") as raised:
         parse_question(text, STEP, ROWS)
-    assert said in str(raised.value)
     assert len(str(raised.value)) < 200
 
 
@@ -117,12 +125,8 @@ def test_of_a_message_that_changes_no_attribute_one_asks_why_not(rows, line, sub
     )
 
 
-def test_a_question_is_put_in_words():
-    assert (
-        format_question(about.value(1, "table", 5, "hops"))
-        == "Why does table[5].hops have this value at device 1?"
-    )
-    assert (
-        format_question(about.value(1, "run()", "votes"))
-        == "Why does votes have this value at device 1?"
+def test_a_question_is_put_in_words(snapshot):
+    assert format_question(about.value(1, "table", 5, "hops")) == snapshot
+    assert format_question(about.value(1, "run()", "votes")) == format_question(
+        about.value(1, "votes")
     )

@@ -2,6 +2,7 @@
 
 import textwrap
 from contextlib import closing
+from functools import partial
 
 import pytest
 
@@ -10,12 +11,17 @@ from emulators.execution.runs.run import RunConfig, in_steps, prepared
 from emulators.views.explanation.tracing.tracer import Tracer
 from emulators.views.export.repeated_run import run_again
 from emulators.views.export.run_data import RunRecorder
+from emulators.views.visualization.description import EventRow
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.narration import receive_batch, step_tracer
+from emulators.views.visualization.narration.headline import NOTE_SEPARATOR
+from emulators.views.visualization.sentences import format_event_row
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.views.export.window_and_page_texts import words
 
-NO_ANSWER = "Device 1 does not answer Ask(term=3)"
+PLAIN_RECEIPT = format_event_row(
+    EventRow(0, "receive", 0, 1, text="Ask(term=3)", source=0, destination=1)
+)
 PROGRAM = """
 import enum, random
 from collections import defaultdict
@@ -52,14 +58,24 @@ class Server(Device):
 """
 
 
+def write_program(folder, handler, messages=1):
+    source = PROGRAM.format(handler=textwrap.indent(handler, " " * 12), messages=messages)
+    (folder / "exercise1.py").write_text(source, encoding="utf-8")
+    return RunConfig(1, "Server", "async", 2, seed=1, exercises=folder)
+
+
 @pytest.fixture
 def program(tmp_path):
-    def program(handler, messages=1):
-        source = PROGRAM.format(handler=textwrap.indent(handler, " " * 12), messages=messages)
-        (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
-        return RunConfig(1, "Server", "async", 2, seed=1, exercises=tmp_path)
+    return partial(write_program, tmp_path)
 
-    return program
+
+@pytest.fixture(scope="module")
+def no_answer(tmp_path_factory):
+    """A function that returns the headline of a device that does not answer, given its reason."""
+    config = write_program(tmp_path_factory.mktemp("no_answer"), answers_if("self.seats"))
+    headline, _ = captions(config, **{"*": "REASON"})
+    assert "REASON" in headline
+    return partial(headline.replace, "REASON")
 
 
 def answers_if(condition):
@@ -97,14 +113,16 @@ def captions(config, most=100, **reasons):
         ),
     ],
 )
-def test_a_device_that_sends_nothing_shows_the_fact_that_decided(program, condition, fact):
-    assert captions(program(answers_if(condition)))[0] == f"{NO_ANSWER}: {fact}"
+def test_a_device_that_sends_nothing_shows_the_fact_that_decided(
+    program, no_answer, condition, fact
+):
+    assert captions(program(answers_if(condition)))[0] == no_answer(fact)
 
 
 @pytest.mark.parametrize("name", ["has_replied", "sent_vote", "was_counted"])
-def test_the_name_of_an_attribute_is_never_turned_into_english(program, name):
+def test_the_name_of_an_attribute_is_never_turned_into_english(program, no_answer, name):
     handler = f"if self.{name}:\n    continue\nself.answer(message)"
-    assert captions(program(handler))[0] == f"{NO_ANSWER}: {name} is True"
+    assert captions(program(handler))[0] == no_answer(f"{name} is True")
 
 
 @pytest.mark.parametrize(
@@ -117,7 +135,13 @@ def test_the_name_of_an_attribute_is_never_turned_into_english(program, name):
 )
 def test_an_answer_has_the_values_that_were_tested(program, condition, fact):
     handler = f"if {condition}:\n    self.term = 5\n    self.answer(message)"
-    assert captions(program(handler))[1].endswith(f"Because {fact}")
+    assert captions(program(handler))[1].endswith(f" {fact}")
+
+
+def test_the_sentences_around_a_reason(program, no_answer, snapshot):
+    _, aside = captions(program(answers_if("self.lucky")))
+    *_, reason_of_answer = aside.split(NOTE_SEPARATOR.text)
+    assert (no_answer("seats is 0"), reason_of_answer) == snapshot
 
 
 @pytest.mark.parametrize(
@@ -130,7 +154,7 @@ def test_an_answer_has_the_values_that_were_tested(program, condition, fact):
     ],
 )
 def test_a_condition_that_is_not_about_state_and_a_send_is_no_reason(program, handler):
-    assert captions(program(handler))[0].startswith("Device 1 receives")
+    assert captions(program(handler))[0] == PLAIN_RECEIPT
 
 
 @pytest.mark.parametrize(
@@ -142,11 +166,13 @@ def test_a_condition_that_is_not_about_state_and_a_send_is_no_reason(program, ha
         "self.queue.append(len(self.queue))\n" + answers_if("self.seats"),
     ],
 )
-def test_the_reason_is_found_in_other_styles_of_handler(program, handler):
-    assert captions(program(handler))[0] == f"{NO_ANSWER}: seats is 0"
+def test_the_reason_is_found_in_other_styles_of_handler(program, no_answer, handler):
+    assert captions(program(handler))[0] == no_answer("seats is 0")
 
 
-def test_a_method_of_a_base_class_that_is_not_traced_can_send(program, tmp_path, monkeypatch):
+def test_a_method_of_a_base_class_that_is_not_traced_can_send(
+    program, no_answer, tmp_path, monkeypatch
+):
     library = tmp_path / "library"
     library.mkdir()
     (library / "replying_device.py").write_text(
@@ -160,19 +186,19 @@ def test_a_method_of_a_base_class_that_is_not_traced_can_send(program, tmp_path,
     file = tmp_path / "exercise1.py"
     header = "from replying_device import Replying\nclass Server(Replying)"
     file.write_text(file.read_text().replace("class Server(Device)", header))
-    assert captions(config)[0] == f"{NO_ANSWER}: seats is 0"
+    assert captions(config)[0] == no_answer("seats is 0")
 
 
-def test_a_clock_that_catches_up_or_a_list_that_shrinks_is_no_count(program):
+def test_a_clock_that_catches_up_or_a_list_that_shrinks_is_no_count(program, no_answer):
     clock = "self.term += 1\nif self.term < message.term:\n    self.term = message.term"
-    assert captions(program(clock))[0].startswith("Device 1 receives")
+    assert captions(program(clock))[0] == PLAIN_RECEIPT
     shrinks = "self.log.pop()\n" + answers_if("len(self.log) > 5")
-    assert captions(program(shrinks))[0] == f"{NO_ANSWER}: len(log) <= 5 (1 <= 5)"
+    assert captions(program(shrinks))[0] == no_answer("len(log) <= 5 (1 <= 5)")
 
 
 def test_an_answer_counts_although_the_page_ends_before_it(program):
     config = program(answers_if("self.seats") + "\nself.answer(message)")
-    assert captions(config, most=2)[0].startswith("Device 1 receives")
+    assert captions(config, most=2)[0] == PLAIN_RECEIPT
 
 
 def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, monkeypatch):
@@ -194,21 +220,30 @@ def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, m
     assert len(lengths) > 100 > max(lengths)
 
 
-def test_a_message_that_is_queued_waits(program):
+def test_a_message_that_is_queued_waits(program, snapshot):
     handler = answers_if("self.seats") + "\nelse:\n    self.queue.append(message.source)"
-    assert captions(program(handler))[0] == "Device 1 defers Ask(term=3) from device 0: seats is 0"
+    headline, _ = captions(program(handler))
+    assert headline.endswith("seats is 0")
+    assert headline == snapshot
 
 
 @pytest.mark.parametrize(
     ("count", "condition", "fact"),
     [
-        ("self.seats += 1", "self.seats == 3", "seats != 3 (1 != 3)"),
-        ("self.queue.append(message.source)", "len(self.queue) > 1", "len(queue) <= 1 (1 <= 1)"),
+        pytest.param("self.seats += 1", "self.seats == 3", "seats != 3 (1 != 3)", id="number"),
+        pytest.param(
+            "self.queue.append(message.source)",
+            "len(self.queue) > 1",
+            "len(queue) <= 1 (1 <= 1)",
+            id="list",
+        ),
     ],
 )
-def test_a_device_whose_count_is_too_low_waits_for_more(program, count, condition, fact):
+def test_a_device_whose_count_is_too_low_waits_for_more(program, count, condition, fact, snapshot):
     handler = f"{count}\n{answers_if(condition)}"
-    assert captions(program(handler))[0] == f"Device 1 receives Ask(term=3) and waits: {fact}"
+    headline, _ = captions(program(handler))
+    assert headline.endswith(fact)
+    assert headline == snapshot
 
 
 @pytest.mark.parametrize(
@@ -221,9 +256,9 @@ def test_a_device_whose_count_is_too_low_waits_for_more(program, count, conditio
         ({"seats is *": ""}, "message.term >= term (3 >= 1)"),
     ],
 )
-def test_a_lecture_can_declare_the_sentence_for_a_fact(program, reasons, said):
+def test_a_lecture_can_declare_the_sentence_for_a_fact(program, no_answer, reasons, said):
     config = program(answers_if("self.seats or message.term < self.term"))
-    assert captions(config, **reasons)[0] == f"{NO_ANSWER}: {said}"
+    assert captions(config, **reasons)[0] == no_answer(said)
 
 
 @pytest.mark.slow
@@ -245,7 +280,7 @@ def test_a_reason_is_that_of_the_program_as_it_ran_although_its_file_was_edited(
     assert words(before.sentence).endswith("seats is 0")
 
 
-def test_after_a_jump_only_the_last_steps_are_traced(program, monkeypatch):
+def test_after_a_jump_only_the_last_steps_are_traced(program, no_answer, monkeypatch):
     heard = []
     on_event = Tracer.on_event
     monkeypatch.setattr(Tracer, "on_event", lambda *call: (heard.append(call), on_event(*call)))
@@ -253,11 +288,11 @@ def test_after_a_jump_only_the_last_steps_are_traced(program, monkeypatch):
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(28)
         step = lookahead.describe_step(config, stepper, 28, hurried=True)
-    assert words(step.sentence) == f"{NO_ANSWER}: seats is 0"
+    assert words(step.sentence) == no_answer("seats is 0")
     assert len(heard) < 10
 
 
-def test_reasons_go_on_after_the_history_was_discarded(program, monkeypatch):
+def test_reasons_go_on_after_the_history_was_discarded(program, no_answer, monkeypatch):
     monkeypatch.setattr(step_tracer, "_MAX_HISTORY", 5)
     config, stepper = in_steps(program(answers_if("self.seats"), messages=5))
     with closing(stepper), closing(Lookahead()) as lookahead:
@@ -265,7 +300,7 @@ def test_reasons_go_on_after_the_history_was_discarded(program, monkeypatch):
             words(lookahead.describe_step(config, stepper, step).sentence)
             for step in (2, 4, 6, 8, 10)
         }
-    assert said == {f"{NO_ANSWER}: seats is 0"}
+    assert said == {no_answer("seats is 0")}
 
 
 @pytest.mark.slow
@@ -290,4 +325,4 @@ def test_a_condition_of_a_reference_solution_is_never_quoted(tmp_path, is_refere
         steps = [lookahead.describe_step(config, stepper, number) for number in range(30)]
     texts = [words(step.sentence) + words(step.above) for step in steps]
     assert any("reports == " in text for text in texts) != is_reference
-    assert ("Because reports == " in str(data)) != is_reference
+    assert ("reports == " in str(data)) != is_reference

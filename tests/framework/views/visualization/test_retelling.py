@@ -8,6 +8,7 @@ import pytest
 from emulators.api.scripts import RunConfig, in_steps
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.why_questions.inquiry import Inquiry
+from tests.framework.views.visualization.sentence_facts import describes_event, list_numbers
 
 pytestmark = pytest.mark.slow
 SOLUTIONS = Path(__file__).parents[3] / "solutions"
@@ -27,9 +28,9 @@ def retell(lecture, algorithm, step, question, action=None):
         return retell_answer(subject, inquiry.answer(subject))
 
 
-def test_a_decision_has_its_key_moment_and_all_its_votes():
+def test_a_decision_has_its_key_moment_and_all_its_votes(snapshot):
     why = retell(19, "TwoPhaseCommit", 16, "message 9")
-    assert "every bank has voted yes" in why.sentence
+    assert why.sentence == snapshot
     assert [step.message for step in why.steps] == [4, 5, 6, 9]
 
 
@@ -45,28 +46,31 @@ def test_a_headline_that_follows_from_its_own_message_has_nothing_to_add():
 
 def test_a_wait_leads_to_the_request_that_has_no_answer():
     why = retell(4, "Maekawa", 30, "2")
-    assert [step.text for step in why.steps] == ["Device 0 receives REQUEST from device 2"]
+    (step,) = why.steps
+    assert describes_event(step.text, "receive")
+    assert "REQUEST" in step.text
+    assert list_numbers(step.text) == [0, 2]
 
 
-def test_an_answer_does_not_tell_what_happens_later():
+def test_an_answer_does_not_tell_what_happens_later(snapshot):
     why = retell(19, "TwoPhaseCommit", 3, "not 1")
-    assert "still on its way" in why.sentence
+    assert why.sentence == snapshot
     assert [step.step for step in why.steps] == [1]
 
 
 @pytest.mark.parametrize("action", ["crash 3", "lose 1"])
 def test_a_fault_in_the_same_step_is_not_why_a_message_was_sent(action):
     why = retell(19, "TwoPhaseCommit", 1, "message 1", action)
-    assert why.sentence == "Coordinator 0 sends Prepare to bank 1"
+    assert describes_event(why.sentence, "send")
+    assert why.sentence == retell(19, "TwoPhaseCommit", 1, "message 1").sentence
 
 
 def test_a_crash_elsewhere_is_not_what_became_of_a_message():
     why = retell(19, "TwoPhaseCommit", 4, "not 1", "crash 3")
-    assert why.sentence == "Bank 1 receives Prepare from coordinator 0"
+    assert describes_event(why.sentence, "receive")
+    assert list_numbers(why.sentence) == [1, 0]
 
 
-@pytest.mark.parametrize(
-    ("question", "answer"), [("message 2", "is duplicated"), ("not 2", "on its way to bank 1")]
-)
-def test_a_copy_has_an_answer_of_its_own(question, answer):
-    assert retell(19, "TwoPhaseCommit", 1, question, "duplicate 1").sentence.endswith(answer)
+@pytest.mark.parametrize("question", ["message 2", "not 2"])
+def test_a_copy_has_an_answer_of_its_own(question, snapshot):
+    assert retell(19, "TwoPhaseCommit", 1, question, "duplicate 1").sentence == snapshot

@@ -20,6 +20,7 @@ from tests.framework.views.visualization.networks import (
     step_of,
     texts,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 DECIDED = {"decided": "{devices} decided {value}"}
 SEND = EventRow(0, "send", 0, 0, text="Hi", message=1, source=0, destination=1)
@@ -55,17 +56,19 @@ def deciding(*values, crashed=()):
 
 
 @pytest.mark.parametrize(
-    ("end", "result"),
+    ("end", "numbers"),
     [
-        (deciding(0, 0, 0), "3 of 3 decided 0"),
-        (deciding(7, 7, None), "2 of 3 decided 7"),
-        (deciding(8, 7, 7), "2 of 3 decided 7; device 0 decided 8"),
-        (deciding(7, 7, 8, 9), "2 of 4 decided 7, and the others differ"),
-        (deciding(8, 7, 7, crashed=[0]), "2 of 2 decided 7; device 0 crashed"),
+        pytest.param(deciding(0, 0, 0), [3, 3, 0], id="all"),
+        pytest.param(deciding(7, 7, None), [2, 3, 7], id="undecided"),
+        pytest.param(deciding(8, 7, 7), [2, 3, 7, 0, 8], id="two values"),
+        pytest.param(deciding(7, 7, 8, 9), [2, 4, 7], id="three values"),
+        pytest.param(deciding(8, 7, 7, crashed=[0]), [2, 2, 7, 0], id="crashed"),
     ],
 )
-def test_the_result_counts_the_devices_that_agree(end, result):
-    assert describe_result(end, None, [SEND], DECIDED, is_good=True) == result
+def test_the_result_counts_the_devices_that_agree(end, numbers, snapshot):
+    result = describe_result(end, None, [SEND], DECIDED, is_good=True)
+    assert sorted(list_numbers(result)) == sorted(numbers)
+    assert result == snapshot
 
 
 def test_a_result_can_add_up_what_the_devices_hold():
@@ -73,19 +76,23 @@ def test_a_result_can_add_up_what_the_devices_hold():
     assert describe_result(end, None, [], {"keys": "{total:key}"}, is_good=True) == "3 keys"
 
 
-def test_a_stuck_run_says_who_waits_and_who_has_crashed():
+def test_a_stuck_run_says_who_waits_and_who_has_crashed(snapshot):
     end = replace(deciding(None, None, None, crashed=[1]), time=1000 * ROUND)
     result = describe_result(end, None, [SEND], {}, is_good=False)
-    assert result == "devices 0 and 2 still wait; device 1 crashed"
+    assert sorted(list_numbers(result)) == [0, 1, 2]
+    assert result == snapshot
 
 
 @pytest.mark.slow
-def test_without_annotations_the_result_is_a_changed_attribute_also_after_a_jump(tmp_path):
+def test_without_annotations_the_result_is_a_changed_attribute_also_after_a_jump(
+    tmp_path, snapshot
+):
     file = tmp_path / "agreeing.py"
     file.write_text(PROGRAM, encoding="utf-8")
     config = RunConfig(0, "Agreeing", "async", 3, 1, file)
     end = story_in(page_of(config)).steps[-1]
-    assert words(end.sentence) == "Finished: 3 of 3 ended with winner = 2"
+    assert "winner" in words(end.sentence)
+    assert words(end.sentence) == snapshot
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         assert lookahead.describe_step(config, stepper, end.number).sentence == end.sentence
@@ -99,11 +106,11 @@ def test_a_crowd_is_summarized_in_a_frame_of_any_shape(size):
 
 
 @pytest.mark.parametrize(("count", "sign_count"), [(20, 20), (21, 1)])
-def test_many_messages_in_transit_share_a_sign_per_channel(count, sign_count):
+def test_many_messages_in_transit_share_a_sign_per_channel(count, sign_count, snapshot):
     flights = [Flight(0, 1, row) for row in range(count)]
     picture = picture_of(deciding(7, 7, 7), [SEND] * count, flights)
     assert len(shapes(picture, kind="polygon", fill="device 0")) == sign_count
-    assert f"{count} in transit" in texts(picture)
+    assert [text for text in texts(picture) if count in list_numbers(text)] == snapshot
 
 
 @pytest.mark.parametrize(("count", "has_triangles"), [(20, True), (21, False)])

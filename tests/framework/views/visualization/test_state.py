@@ -82,11 +82,7 @@ def waiting(entry):
         (defaultdict(set, {(1, 2): {3}}), "x {(1, 2): {3}}"),
         (Vote("Ada"), "x Vote(name='Ada'), from device 0 to device 1"),
         (Spiteful(), "x Spiteful|.secret 1"),
-        (ring(), "x Acceptor|.promised 0|.accepted the same as x"),
-        ([ring()], "x 1 entry|.[0] Acceptor|..promised 0|..accepted Acceptor(…)"),
         (waiting("job"), "x ['job']"),
-        pytest.param(10**5000, "x a number of 16,610 bits", id="number"),
-        (set(range(10_000)), "x {… 10,000 in all}"),
         (threading.Lock(), ""),
         (threading.Timer(1, print), ""),
         (Mine(), ""),
@@ -97,9 +93,23 @@ def test_a_value_is_shown_without_our_internals(value, lines):
     assert shown(value) == lines
 
 
-def test_of_a_huge_value_the_last_entries_are_shown():
+@pytest.mark.parametrize(
+    "value",
+    [
+        pytest.param(ring(), id="cycle"),
+        pytest.param([ring()], id="nested cycle"),
+        pytest.param(10**5000, id="huge number"),
+        pytest.param(set(range(10_000)), id="huge set"),
+    ],
+)
+def test_a_value_that_cannot_be_written_out_is_described(value, snapshot):
+    assert shown(value).split("|") == snapshot
+
+
+def test_of_a_huge_value_the_last_entries_are_shown(snapshot):
     lines = shown([list(range(1000))] * 100_000).split("|")
-    assert lines[:2] == ["x 100,000 entries, the last 3:", ".[99997] 1,000 entries, the last 30:"]
+    assert lines[1].startswith(".[99997] ")
+    assert lines[:2] == snapshot
     assert len(lines) <= 101
 
 
@@ -108,25 +118,25 @@ LONG = ["the first of all the entries"]
 
 @pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
-    ("before", "now", "marked", "words"),
+    ("before", "now", "marked"),
     [
-        ([0, 2, 0], [0, 9, 0], ["x"], ["x[1]: 2 → 9"]),
-        ([1, 2], [2, 3], ["x"], ["x: [1, 2] → [2, 3]"]),
-        (LONG, [*LONG, "second"], ["[1]"], ["x: 'second' added"]),
-        (list(range(20)), list(range(1, 20)), ["x"], ["x: 0 removed"]),
-        (list(range(20)), list(range(1, 22)), ["[19]", "[20]"], ["x: 0 removed", "x: 20 added"]),
-        (list(range(999)), list(range(1000)), ["[999]"], ["x: 999 added"]),
-        ([0] * 99, [1] + [0] * 98, ["x"], ["x[0]: 0 → 1"]),
-        ({1}, {1, 2}, ["x"], ["x: 2 added"]),
-        ({"a": 1, "b": 2}, {"b": 2}, ["x"], ["x['a'] removed"]),
-        (Acceptor(1), Acceptor(4), ["promised"], ["promised: 1 → 4"]),
-        (None, Acceptor(4), ["x"], ["x: None → Acceptor(promised=4, accepted=None)"]),
-        ((1, "A"), (2, "A"), ["x"], ["x: (1, 'A') → (2, 'A')"]),
-        ([1], [True], ["x"], ["x[0]: 1 → True"]),
-        ({Pair(1, 2)}, {Pair(1, 2)}, [], []),
+        pytest.param([0, 2, 0], [0, 9, 0], ["x"], id="entry"),
+        pytest.param([1, 2], [2, 3], ["x"], id="all entries"),
+        pytest.param(LONG, [*LONG, "second"], ["[1]"], id="appended"),
+        pytest.param(list(range(20)), list(range(1, 20)), ["x"], id="popped"),
+        pytest.param(list(range(20)), list(range(1, 22)), ["[19]", "[20]"], id="shifted"),
+        pytest.param(list(range(999)), list(range(1000)), ["[999]"], id="appended to many"),
+        pytest.param([0] * 99, [1] + [0] * 98, ["x"], id="first of many"),
+        pytest.param({1}, {1, 2}, ["x"], id="set"),
+        pytest.param({"a": 1, "b": 2}, {"b": 2}, ["x"], id="dictionary"),
+        pytest.param(Acceptor(1), Acceptor(4), ["promised"], id="field"),
+        pytest.param(None, Acceptor(4), ["x"], id="new object"),
+        pytest.param((1, "A"), (2, "A"), ["x"], id="tuple"),
+        pytest.param([1], [True], ["x"], id="type"),
+        pytest.param({Pair(1, 2)}, {Pair(1, 2)}, [], id="equal"),
     ],
 )
-def test_only_the_changed_leaf_is_marked(before, now, marked, words):
+def test_only_the_changed_leaf_is_marked(before, now, marked, snapshot):
     states = DeviceStateReader()
     device = Mine(other=0, x=before)
     first = states.read(device, {})
@@ -135,7 +145,9 @@ def test_only_the_changed_leaf_is_marked(before, now, marked, words):
     assert [
         second.lines[change.line].name for change in find_changed_lines(first, second)
     ] == marked
-    assert list(summarize_changes(first, second)) == words
+    summaries = list(summarize_changes(first, second))
+    assert len(summaries) == len(marked)
+    assert summaries == snapshot
     assert second.lines == DeviceStateReader().read(device, {}).lines
 
 
@@ -173,7 +185,10 @@ def test_a_row_that_becomes_an_attribute_refers_to_it():
     device = Mine(table={0: ["a long text, so that the row has a line of its own"]})
     states.read(device, {})
     device.row = device.table[0]
-    assert "[0] the same as row" in text(states.read(device, {}))
+    table, entry, *_ = states.read(device, {}).lines
+    assert (table.name, entry.name) == ("table", "[0]")
+    assert "row" in entry.text
+    assert "a long text" not in entry.text
 
 
 def test_the_variable_of_a_comprehension_hides_that_of_an_enclosing_function():

@@ -22,7 +22,7 @@ def test_a_crowd_summary_leaves_it_out():
 def test_a_table_shows_its_condition_but_not_its_role():
     rows = build_device_rows(replace(STEP, devices=(LEADER, OFF)))
     statuses = [[status.text for status in row.statuses] for row in rows]
-    assert statuses == [["leader"], ["switched off"]]
+    assert statuses == [["leader"], [OFF.condition]]
 
 
 def test_a_unique_role_is_not_shared_with_it():
@@ -31,5 +31,6 @@ def test_a_unique_role_is_not_shared_with_it():
     assert flag_shared_roles(lights, [LEADER, OFF], {"election": "leader"}) == lights
 
 
-def test_a_refusal_says_that_it_is_switched_off():
-    assert describe_stop(OFF) == "it is switched off"
+def test_a_refusal_says_that_it_is_switched_off(snapshot):
+    assert describe_stop(OFF) != describe_stop(replace(OFF, flags=("ended",)))
+    assert describe_stop(OFF) == snapshot

@@ -17,6 +17,7 @@ from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.sentences import to_plain_text
 from emulators.views.visualization.why_questions.inquiry import Inquiry
 from tests.exercises.test_key_moments import solved
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 pytestmark = pytest.mark.slow
 
@@ -32,6 +33,7 @@ class Shown(NamedTuple):
     actions: list[EventRow]
     highlighted: list[EventRow]
     why: Why
+    rows: list[EventRow]
 
 
 @cache
@@ -52,21 +54,17 @@ def play(lecture, algorithm, devices, *actions, **options):
         actions=[row for row in rows if row.by_person and row.kind != "leave"],
         highlighted=[rows[row] for row in failure.focus.rows],
         why=why,
+        rows=list(rows),
     )
 
 
 @pytest.mark.parametrize(
-    ("scene", "suffix"),
-    [
-        (LOSS, "forever, after GRANT, stamp 2 from device 1 to device 0 was lost"),
-        (CRASH, "forever, after requester 2 crashed"),
-        (RESTART, "(after a crash and a restart)"),
-        (PARTITION, "when the run ended (after a partition that ended at step 90)"),
-        (CUT, "(after a cut link)"),
-    ],
+    "scene",
+    [LOSS, CRASH, RESTART, PARTITION, CUT],
+    ids=["loss", "crash", "restart", "partition", "cut"],
 )
-def test_the_headline_names_the_fault_and_not_its_consequences(scene, suffix):
-    assert play(*scene).headline.endswith(suffix)
+def test_the_headline_names_the_fault_and_not_its_consequences(scene, snapshot):
+    assert play(*scene).headline == snapshot
 
 
 @pytest.mark.parametrize("scene", [LOSS, CRASH, RESTART, PARTITION, CUT])
@@ -84,28 +82,36 @@ def test_the_list_has_each_fault_at_its_step(scene):
 
 @pytest.mark.parametrize("scene", [CRASH, RESTART, PARTITION])
 def test_the_list_has_no_device_that_only_wakes_up(scene):
-    assert not any("wakes up" in step.text for step in play(*scene).why.steps)
+    *steps, _final_wait = play(*scene).why.steps
+    assert all(step.is_fault or step.messages for step in steps)
 
 
 def test_a_crash_comes_with_the_last_message_that_its_device_has_received():
     shown = play(*CRASH)
     assert any(row.text == "GRANT" for row in shown.highlighted)
-    assert any("Requester 2 receives GRANT" in step.text for step in shown.why.steps)
+    grant = next(row for row in shown.highlighted if (row.text, row.destination) == ("GRANT", 2))
+    assert (2, grant.message) in [(step.device, step.message) for step in shown.why.steps]
 
 
-def test_a_route_through_a_crashed_device_is_not_called_the_shortest():
-    assert "but the shortest is 2" not in play(2, "RipCommunication", 5, (3, "crash 1")).headline
+def test_a_route_through_a_crashed_device_is_not_called_the_shortest(snapshot):
+    headline = play(2, "RipCommunication", 5, (3, "crash 1")).headline
+    assert 3 in list_numbers(headline)
+    assert headline == snapshot
 
 
-def test_a_late_heal_names_the_devices_that_have_finished():
-    assert any("0, 1 and 2 had finished" in step.text for step in play(*PARTITION).why.steps)
+def test_a_late_heal_names_the_devices_that_have_finished(snapshot):
+    (heal,) = (step for step in play(*PARTITION).why.steps if step.is_fault and step.step == 90)
+    assert heal.text == snapshot
 
 
 def test_the_list_has_no_device_that_only_talks_to_itself():
-    assert not any("from itself" in step.text for step in play(*PARTITION).why.steps)
+    shown = play(*PARTITION)
+    to_itself = {row.message for row in shown.rows if row.message and row.source == row.destination}
+    assert to_itself
+    assert to_itself.isdisjoint(step.message for step in shown.why.steps)
 
 
-def test_a_harmless_fault_of_the_user_does_not_hide_the_losses_of_the_network():
+def test_a_harmless_fault_of_the_user_does_not_hide_the_losses_of_the_network(snapshot):
     shown = play(4, "RicartAgrawala", 3, (2, "delay 1"), network=Network.parse({"loss": 0.1}))
-    assert " lost" in shown.headline
+    assert shown.headline == snapshot
     assert any(row.kind == "lose" for row in shown.highlighted)
