@@ -1,5 +1,6 @@
 """What the lectures say at the key moments of live runs, and when they say nothing."""
 
+import re
 from contextlib import closing
 from dataclasses import replace
 
@@ -10,6 +11,7 @@ from emulators.execution.runs.run import RunConfig, in_steps
 from emulators.views.visualization.failure.wording import promote_failure_to_headline
 from emulators.views.visualization.lookahead import Lookahead
 from emulators.views.visualization.sentences import to_plain_text
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 
@@ -50,13 +52,11 @@ def edited(config, folder, old, new):
 
 
 @pytest.mark.slow
-def test_the_token_says_why_it_overtakes_an_earlier_request():
+def test_the_token_says_why_it_overtakes_an_earlier_request(snapshot):
     requests = ("request 3 enter", 1, "request 2 enter", "request 1 enter", 20)
-    assert key_moments(solved(4, "SuzukiKasami", "sync", 4), *requests) == [
-        "Device 3 gets the token: it has asked, and device 0 was not using it",
-        "Device 2 asked first, but device 1 gets the token: its index is lower",
-        "Device 2 gets the token: it was first in the token's queue",
-    ]
+    moments = key_moments(solved(4, "SuzukiKasami", "sync", 4), *requests)
+    assert len(moments) == 3
+    assert moments == snapshot
 
 
 @pytest.mark.slow
@@ -65,19 +65,17 @@ def test_each_of_many_requests_gets_its_key_moment():
     assert len(key_moments(solved(4, "TokenRing", "sync", 5), *requests, 30)) == 5
 
 
-def test_maekawa_names_the_devices_that_wait_for_each_other():
+def test_maekawa_names_the_devices_that_wait_for_each_other(snapshot):
     requests = ("hold from 0 to 1", "request 0 enter", "request 1 enter", 8, "release", 20)
-    assert key_moments(solved(4, "Maekawa", "sync", 2), *requests) == [
-        "Devices 0 and 1 each wait for a vote that went to the other"
-    ]
+    (moment,) = key_moments(solved(4, "Maekawa", "sync", 2), *requests)
+    assert moment == snapshot
 
 
-def test_maekawa_finds_no_circle_where_one_device_only_waits_for_another():
+def test_maekawa_finds_no_circle_where_one_device_only_waits_for_another(snapshot):
     requests = ("request 0 enter", 12, "request 3 enter", 60)
-    assert key_moments(solved(4, "Maekawa", "sync", 4), *requests) == [
-        "Device 0 enters: it has all 3 votes of its voting set",
-        "Device 3 enters: it has all 3 votes of its voting set",
-    ]
+    moments = key_moments(solved(4, "Maekawa", "sync", 4), *requests)
+    assert len(moments) == 2
+    assert moments == snapshot
 
 
 PAXOS = solved(6, "PAXOS", "sync", 5)
@@ -85,43 +83,36 @@ DUEL = ("request 0 propose", 10, "request 4 propose", 72)
 
 
 @pytest.mark.slow
-def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
-    assert key_moments(PAXOS, *DUEL) == [
-        "Device 1 rejects RequestAccept #0: it has promised #4",
-        "Value 6 is chosen: 3 of 5 devices have accepted it under #0",
-        "Device 4 rejects RequestAccept #0: it has promised #4",
-        "Device 4 adopts value 6, not its own 1: device 0 has accepted 6",
-    ]
+def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it(snapshot):
+    moments = key_moments(PAXOS, *DUEL)
+    assert len(moments) == 4
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_an_acceptor_that_breaks_its_promise_is_not_said_to_reject(tmp_path):
+def test_an_acceptor_that_breaks_its_promise_is_not_said_to_reject(tmp_path, snapshot):
     config = edited(PAXOS, tmp_path, "if msg.uid >= self._promised_id:", "if True:")
-    assert not any("rejects Accept" in sentence for sentence in key_moments(config, *DUEL))
+    moments = key_moments(config, *DUEL)
+    assert not any("RequestAccept" in moment for moment in moments)
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_bully_names_each_leader_and_the_one_that_gives_way():
+def test_bully_names_each_leader_and_the_one_that_gives_way(snapshot):
     actions = ("request 0 elect", 40, "crash 3", "request 1 elect", 40, "restart 3", 40)
-    assert key_moments(solved(7, "Bully", "sync", 4), *actions) == [
-        "Device 3 becomes the leader: no device is larger",
-        "Device 2 becomes the leader: it got no answer from device 3",
-        "Device 3 is back, and claims the lead: no device is larger",
-        "Device 2 gives way: device 3 is larger",
-    ]
+    moments = key_moments(solved(7, "Bully", "sync", 4), *actions)
+    assert len(moments) == 4
+    assert moments == snapshot
 
 
 CHORD = solved(11, "ChordNetwork", "sync", 8)
 
 
 @pytest.mark.slow
-def test_a_lookup_says_why_it_takes_each_hop():
-    assert key_moments(CHORD, "request 0 get 42", 10) == [
-        "Node 8 passes key 42 to node 28, its last finger before 42",
-        "Node 28 passes key 42 to node 31, its last finger before 42",
-        "Node 31 passes key 42 to its successor: 42 lies between 31 and 48",
-        "Node 48 owns key 42: it is the first node at or after 42 (3 hops)",
-    ]
+def test_a_lookup_says_why_it_takes_each_hop(snapshot):
+    moments = key_moments(CHORD, "request 0 get 42", 10)
+    assert len(moments) == 4
+    assert moments == snapshot
 
 
 def test_a_hop_that_ignores_the_fingers_gets_no_reason(tmp_path):
@@ -130,109 +121,101 @@ def test_a_hop_that_ignores_the_fingers_gets_no_reason(tmp_path):
 
 
 BANK = solved(13, "Bank", "sync", 5)
-SNAPSHOT = ("request 0 transfer 100 1", "request 1 snapshot", 30)
+TRANSFER_AND_MARKERS = ("request 0 transfer 100 1", "request 1 snapshot", 30)
 
 
 @pytest.mark.slow
-def test_a_snapshot_ends_with_its_total():
-    moments = key_moments(BANK, *SNAPSHOT)
-    assert "Node 1 records 100 as in transit: it came before node 0's marker" in moments
-    assert moments[-1] == "Snapshot 1: 2900 in nodes + 100 in transit = 3000, all the money"
+def test_a_snapshot_ends_with_its_total(snapshot):
+    *_, in_transit, _, total = key_moments(BANK, *TRANSFER_AND_MARKERS)
+    assert {2900, 100, 3000} <= set(list_numbers(total))
+    assert [in_transit, total] == snapshot
 
 
 @pytest.mark.slow
-def test_a_snapshot_that_misses_money_says_so(tmp_path):
+def test_a_snapshot_that_misses_money_says_so(tmp_path, snapshot):
     config = edited(BANK, tmp_path, "if message.source in record.open:", "if False:")
-    total = "Snapshot 1: 2900 in nodes + 0 in transit = 2900, not 3000"
-    assert key_moments(config, *SNAPSHOT)[-1] == total
+    total = key_moments(config, *TRANSFER_AND_MARKERS)[-1]
+    assert {2900, 0, 3000} <= set(list_numbers(total))
+    assert total == snapshot
 
 
 @pytest.mark.slow
-def test_a_stale_leader_cannot_commit_and_loses_its_entry():
+def test_a_stale_leader_cannot_commit_and_loses_its_entry(snapshot):
     stale = (14, "partition 0", "request 0 submit X", 3)
     majority = ("timeout 1", 12, "request 1 submit Y", 14)
-    assert key_moments(solved(18, "Replication", "async", 4), *stale, *majority, "heal", 15) == [
-        "Server 0 wins term 1 with the votes of 2 of 3 servers",
-        "Server 0 cannot commit X for now: it reaches only 1 of 3 servers",
-        "Server 1 wins term 2, but server 0 still acts as leader of term 1",
-        "Server 1 commits Y: it knows that 2 of 3 servers have it, a majority",
-        "Server 0 steps down: it led term 1, and now sees term 2",
-        "Server 0 overwrites its uncommitted X with the new leader's Y",
-    ]
+    moments = key_moments(solved(18, "Replication", "async", 4), *stale, *majority, "heal", 15)
+    assert len(moments) == 6
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_a_leader_steps_down_and_overwrites_in_one_sentence():
+def test_a_leader_steps_down_and_overwrites_in_one_sentence(snapshot):
     stale = (28, "request 0 submit X", 28, "partition 0 1", "request 0 submit Y", 90)
     majority = ("request 4 submit Z", 22, "heal", 50)
     sentences = key_moments(solved(18, "Replication", "sync", 6), *stale, *majority)
-    assert "Server 0 steps down, and overwrites its uncommitted Y with Z" in sentences
+    assert {"Y", "Z"} <= set(re.findall(r"\w+", sentences[-1]))
+    assert sentences[-1] == snapshot
 
 
 @pytest.mark.slow
-def test_a_restarted_acceptor_reports_its_value():
+def test_a_restarted_acceptor_reports_its_value(snapshot):
     first = ("request 0 propose 1", 60, "restart 0", "restart 1", "restart 2", "partition 3 4")
     sentences = key_moments(solved(6, "PAXOS", "sync", 5), *first, "request 0 propose 9", 60)
-    assert sentences[-1].startswith("Device 0 adopts value 1, not its own 9")
+    assert {1, 9} <= set(list_numbers(sentences[-1]))
+    assert sentences[-1] == snapshot
 
 
 @pytest.mark.slow
-def test_a_restarted_proposer_takes_a_new_number():
+def test_a_restarted_proposer_takes_a_new_number(snapshot):
     first = ("request 0 propose 1", 3, "restart 0", "request 0 propose 9", 80)
-    assert key_moments(solved(6, "PAXOS", "sync", 5), *first) == [
-        "Value 9 is chosen: 3 of 5 devices have accepted it under #5"
-    ]
+    (moment,) = key_moments(solved(6, "PAXOS", "sync", 5), *first)
+    assert "#5" in moment
+    assert moment == snapshot
 
 
 @pytest.mark.slow
-def test_a_mapper_that_crashes_after_its_report_is_replaced(tmp_path):
+def test_a_mapper_that_crashes_after_its_report_is_replaced(tmp_path, snapshot):
     settings = {"BOOKS_FOLDER": "tests/lectures/books", "RESULTS_FOLDER": str(tmp_path)}
     config = replace(solved(9, "BackupMapReduceNetwork", "sync", 6), settings=settings)
-    sentences = key_moments(config, "request 0 start", 19, "crash 2", 100)
-    assert "Worker 2's results are lost, so worker 3 maps its books again" in sentences
+    (moment,) = key_moments(config, "request 0 start", 19, "crash 2", 100)
+    assert set(list_numbers(moment)) == {2, 3}
+    assert moment == snapshot
 
 
 @pytest.mark.slow
-def test_bad_news_about_a_route_comes_before_the_detour():
-    sentences = key_moments(solved(2, "LinkFailureRip", "sync", 5), 150)
-    about_device_3 = [sentence for sentence in sentences if sentence.startswith("Device 3")]
-    assert "rises from 2 to 5" in about_device_3[-2]
-    assert "distance 3 beats 5" in about_device_3[-1]
+def test_bad_news_about_a_route_comes_before_the_detour(snapshot):
+    *_, bad_news, detour = key_moments(solved(2, "LinkFailureRip", "sync", 5), 150)
+    assert {3, 2, 5} <= set(list_numbers(bad_news))
+    assert {3, 5} <= set(list_numbers(detour))
+    assert [bad_news, detour] == snapshot
 
 
 @pytest.mark.slow
-def test_a_log_without_majorities_loses_a_committed_entry():
+def test_a_log_without_majorities_loses_a_committed_entry(snapshot):
     stale = (6, "partition 0", "request 0 submit X", 14)
     actions = (*stale, "request 1 submit Y", 8, "heal", 16)
     moments = key_moments(solved(18, "Naive", "async", 5), *actions)
-    assert moments[:3] == [
-        "Server 0 claims term 1 and leads, although no other server has voted for it",
-        "Server 0 commits X before any other server has it",
-        "Server 1 claims term 2, but server 0 still acts as leader of term 1",
-    ]
-    assert moments[-1] == "Server 0 replaces X with Y, although it had committed X"
+    assert [*moments[:3], moments[-1]] == snapshot
 
 
-def test_a_bank_is_not_blocked_while_the_decision_is_on_its_way():
+def test_a_bank_is_not_blocked_while_the_decision_is_on_its_way(snapshot):
     actions = ("request 0 begin", 9, "hold Decision", 8, "crash 0", 12)
-    assert key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions) == [
-        "The coordinator decides to commit: every bank has voted yes"
-    ]
+    (moment,) = key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions)
+    assert moment == snapshot
 
 
-def test_two_phase_commit_says_why_it_blocks():
+def test_two_phase_commit_says_why_it_blocks(snapshot):
     actions = ("request 0 begin", 9, "crash 0", 8, "restart 0", 6)
-    assert key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions) == [
-        "The coordinator crashes: all banks are uncertain and must wait",
-        "All banks are blocked: they voted yes, and the coordinator is down",
-        "The coordinator decides to abort: it crashed before announcing a decision",
-    ]
+    moments = key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions)
+    assert len(moments) == 3
+    assert moments == snapshot
 
 
-def test_a_bank_is_not_said_to_wait_if_another_can_tell_it_the_decision():
+def test_a_bank_is_not_said_to_wait_if_another_can_tell_it_the_decision(snapshot):
     actions = ("lose Decision to 3", "request 0 begin", 17, "crash 0", 1)
-    moments = key_moments(solved(19, "CooperativeCommit", "async", 4), *actions)
-    assert "The coordinator crashes: bank 3 is uncertain" in moments
+    _, crash = key_moments(solved(19, "CooperativeCommit", "async", 4), *actions)
+    assert 3 in list_numbers(crash)
+    assert crash == snapshot
 
 
 SET = solved(20, "SharedSet", "async", 3)
@@ -240,120 +223,107 @@ CONFLICT = ("request 0 add tea", 12, "isolate 0", "request 0 remove tea", "reque
 
 
 @pytest.mark.slow
-def test_an_add_wins_over_a_concurrent_remove():
-    assert key_moments(SET, *CONFLICT, "heal", 12)[1:] == [
-        "Device 0 removes tea, which no other replica knows yet",
-        "Device 1 adds tea without having seen device 0's remove",
-        "Device 1's add of tea wins at device 2: the remove had not seen it",
-        "Device 1's add of tea wins at device 0: the remove had not seen it",
-        "All replicas show {tea}: the add has won over the concurrent remove",
-    ]
+def test_an_add_wins_over_a_concurrent_remove(snapshot):
+    moments = key_moments(SET, *CONFLICT, "heal", 12)[1:]
+    assert len(moments) == 5
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path):
+def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path, snapshot):
     config = edited(SET, tmp_path, "(element, (self.index, self.adds))", "(element, (0, 0))")
     moments = key_moments(config, *CONFLICT, "heal", 12)
-    assert not any("wins" in moment or "won" in moment for moment in moments)
+    assert "tea" not in moments[-1]
+    assert moments == snapshot
 
 
 DYNAMO = solved(20, "Dynamo", "sync", 7)
 
 
-def test_an_answer_that_comes_after_a_put_has_returned_is_described():
-    assert key_moments(DYNAMO, "request 5 put tea", 13) == [
-        "Client 5's put of tea returns: it is on 3 of 3 home nodes"
-    ]
+def test_an_answer_that_comes_after_a_put_has_returned_is_described(snapshot):
+    (moment,) = key_moments(DYNAMO, "request 5 put tea", 13)
+    assert moment == snapshot
 
 
 @pytest.mark.slow
-def test_siblings_can_be_merged_at_the_step_that_reads_them():
+def test_siblings_can_be_merged_at_the_step_that_reads_them(snapshot):
     puts = ("partition 0 1 5 | 2 3 4 6", "request 5 put jam", 9, "request 6 put milk", 15)
     merge = ("request 5 get", 11, "request 5 put eggs", 12, "request 6 get", 11)
-    assert key_moments(DYNAMO, *puts, "heal", 29, *merge)[-3:] == [
-        "Client 5 reads 2 concurrent versions, jam and milk: they are siblings",
-        "Client 5's put of eggs returns: it is on 3 of 3 home nodes",
-        "Client 6 reads a single version, eggs",
-    ]
+    assert key_moments(DYNAMO, *puts, "heal", 29, *merge)[-3:] == snapshot
 
 
 @pytest.mark.slow
-def test_raft_refuses_a_candidate_whose_log_is_behind_and_repairs_that_log():
+def test_raft_refuses_a_candidate_whose_log_is_behind_and_repairs_that_log(snapshot):
     commits = (10, "isolate 2", "request 0 submit X", 8, "request 0 submit Y", 5)
     actions = (*commits, "crash 0", "heal", "timeout 2", 30)
-    assert key_moments(solved(18, "Replication", "sync", 4), *actions)[-3:] == [
-        "Server 1 refuses to vote for server 2, whose log is behind",
-        "Server 1 wins term 3 with the votes of 2 of 3 servers",
-        "Server 1 repairs server 2's log, which lacked X and Y",
-    ]
+    assert key_moments(solved(18, "Replication", "sync", 4), *actions)[-3:] == snapshot
 
 
-def test_chang_roberts_does_not_pass_on_a_smaller_candidate():
+def test_chang_roberts_does_not_pass_on_a_smaller_candidate(snapshot):
     config = RunConfig(4, "ChangRoberts", "sync", 3, 1, PROJECT_ROOT / "exercises")
-    assert key_moments(config, "request 0 elect", "request 2 elect", 20) == [
-        "Device 2 already takes part, and does not pass on the smaller candidate 1",
-        "Device 2 becomes the leader: its own index has come back",
-    ]
+    moments = key_moments(config, "request 0 elect", "request 2 elect", 20)
+    assert len(moments) == 2
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_flooding_stops_at_a_relay_only_if_a_crash_has_hidden_the_value():
+def test_flooding_stops_at_a_relay_only_if_a_crash_has_hidden_the_value(snapshot):
     # With this seed, device 0 has the smallest value.
     config = replace(solved(6, "FResilientConsensus", "sync", 4), seed=2)
-    relay = "Device 1 relays the value 4, which has not reached devices 2 and 3"
-    assert key_moments(config, 2, "crash 0", 30, is_live=False) == [relay]
+    (relay,) = key_moments(config, 2, "crash 0", 30, is_live=False)
+    assert relay == snapshot
     assert key_moments(config, 50, is_live=False) == []
 
 
 @pytest.mark.slow
-def test_a_gfs_primary_resends_a_record_that_is_not_answered():
+def test_a_gfs_primary_resends_a_record_that_is_not_answered(snapshot):
     actions = ("lose ReplicateMessage to 3 for 1", "request 5 append A", 40)
-    assert key_moments(solved(8, "GfsNetwork", "sync", 6), *actions) == [
-        "Chunk server 2 sends A again: it has no answer from chunk server 3",
-        "Chunk server 2 confirms A, now that every replica has stored it",
-    ]
+    moments = key_moments(solved(8, "GfsNetwork", "sync", 6), *actions)
+    assert len(moments) == 2
+    assert moments == snapshot
 
 
-def test_an_rpc_client_times_out_and_sends_its_call_again():
+def test_an_rpc_client_times_out_and_sends_its_call_again(snapshot):
     actions = ("lose Call for 0.3", "request 1 append x ha", 6)
-    assert key_moments(solved(17, "AtLeastOnce", "sync", 3), *actions) == [
-        "Client 1 times out, and sends its call again",
-        "Client 1 gets 'ha': server 0 has executed that call once",
-    ]
+    moments = key_moments(solved(17, "AtLeastOnce", "sync", 3), *actions)
+    assert len(moments) == 2
+    assert moments == snapshot
 
 
-def test_a_chord_client_gives_up_a_lookup_that_is_lost():
+def test_a_chord_client_gives_up_a_lookup_that_is_lost(snapshot):
     actions = ("crash 4", "request 0 get 42", 6)
     moments = key_moments(solved(11, "ChordNetwork", "sync", 6), *actions)
-    assert moments[-1] == "Client 0 gives up on key 42: its lookup has timed out"
+    assert 42 in list_numbers(moments[-1])
+    assert moments[-1] == snapshot
 
 
 COUNTER = solved(20, "SharedCounter", "sync", 2)
 STATE_IN_TRANSIT = ("request 0 increment 1", 3)
 
 
-def test_a_duplicated_state_changes_nothing():
+def test_a_duplicated_state_changes_nothing(snapshot):
     moments = key_moments(COUNTER, *STATE_IN_TRANSIT, "duplicate 2", 6)
-    assert moments[-1] == "Device 1 merges the same state again, and still shows 1"
+    assert moments[-1] == snapshot
 
 
-def test_an_outdated_state_changes_nothing():
+def test_an_outdated_state_changes_nothing(snapshot):
     actions = (*STATE_IN_TRANSIT, "hold 2", "request 0 increment 1", 12, "release", 6)
     moments = key_moments(COUNTER, *actions)
-    assert moments[-1] == "Device 1 merges an outdated state, and still shows 2"
+    assert moments[-1] == snapshot
 
 
 @pytest.mark.parametrize("network", ["sync", "async"])
-def test_cristian_claims_its_bound_only_for_a_clock_that_keeps_it(network, tmp_path):
+def test_cristian_claims_its_bound_only_for_a_clock_that_keeps_it(network, tmp_path, snapshot):
     config = solved(3, "Cristian", network, 3)
-    assert "at most half the round trip" in key_moments(config, 12, is_live=False)[0]
+    with_bound = key_moments(config, 12, is_live=False)[0]
     config = edited(config, tmp_path, "answer.sent + round_trip / 2 - self.medium.now", "0.001")
-    assert "after a round trip" in key_moments(config, 12, is_live=False)[0]
+    without_bound = key_moments(config, 12, is_live=False)[0]
+    assert [with_bound, without_bound] == snapshot
 
 
-def test_cristian_does_not_call_a_later_correction_a_jump_of_the_clock():
+def test_cristian_does_not_call_a_later_correction_a_jump_of_the_clock(snapshot):
     first, _, third, *_ = key_moments(solved(3, "Cristian", "async", 3), 40, is_live=False)
-    assert ("corrects its clock by" in first, "changes its correction to" in third) == (True, True)
+    assert [first, third] == snapshot
 
 
 def test_paxos_suggests_the_value_that_a_device_prefers():
@@ -362,7 +332,9 @@ def test_paxos_suggests_the_value_that_a_device_prefers():
         stepper.do("live")
         step = lookahead.describe_step(config, stepper, 0)
     roles = [mark.text for view in step.devices for mark in view.marks if mark.kind == "role"]
-    assert roles == [f"prefers {request.values[0]}" for request in step.requests]
+    assert [list_numbers(role) for role in roles] == [
+        [int(request.values[0])] for request in step.requests
+    ]
 
 
 @pytest.mark.slow
@@ -395,24 +367,24 @@ SHARDS = solved(21, "MovingTransactions", "async", 6)
 
 
 @pytest.mark.slow
-def test_a_locked_key_makes_a_get_wait():
+def test_a_locked_key_makes_a_get_wait(snapshot):
     actions = ("request 4 swap a b", 5, "crash 1", "request 5 get b", 4)
-    assert key_moments(SHARDS, *actions) == [
-        "Group 1 locks a",
-        "Group 2 locks b",
-        "Key b is locked, so get(b) has to wait",
-    ]
+    moments = key_moments(SHARDS, *actions)
+    assert len(moments) == 3
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("forgets", [False, True])
-def test_a_repeated_request_is_said_to_write_nothing_only_if_it_does(forgets, tmp_path):
+@pytest.mark.parametrize("forgets", [False, True], ids=["remembers", "forgets"])
+def test_a_repeated_request_is_said_to_write_nothing_only_if_it_does(forgets, tmp_path, snapshot):
     check = "request.number <= last_number"
     config = edited(SHARDS, tmp_path, check, "False" if forgets else check)
     moments = key_moments(config, "lose Result", "request 4 append b 1", 10)
-    assert ("Group 2 answers append(b, 1) again, and writes nothing" in moments) != forgets
+    assert len(moments) == (0 if forgets else 1)
+    assert moments == snapshot
 
 
 @pytest.mark.slow
-def test_a_transaction_does_not_wait_for_its_own_lock():
-    assert key_moments(SHARDS, "crash 3", "request 4 swap b c", 20) == ["Group 2 locks b"]
+def test_a_transaction_does_not_wait_for_its_own_lock(snapshot):
+    (moment,) = key_moments(SHARDS, "crash 3", "request 4 swap b c", 20)
+    assert moment == snapshot

@@ -3,6 +3,8 @@
 The key moments of the scenes are checked by tests/framework/ui/window/test_scenes.py.
 """
 
+import re
+
 import pytest
 
 from emulators.engine.scenarios.network import Network
@@ -13,6 +15,7 @@ from emulators.views.visualization.description import Step
 from emulators.views.visualization.narration.narrator import Narrator
 from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 pytestmark = pytest.mark.content
 
@@ -37,70 +40,84 @@ def mistake(lecture, name, folder):
     return next(mutant for mutant in load_mutants(lecture) if mutant.name == name).write(folder)
 
 
-@pytest.mark.parametrize(
-    ("lecture", "algorithm", "devices", "part"),
-    [
-        (2, "RipCommunication", 6, "The packet from device 5 reaches device 2 in 3 hops"),
-        (2, "LinkFailureRip", 6, "distance to device 5 rises from 2 to 6"),
-        (3, "WallClocks", 3, "although the send was stamped"),
-        (3, "LamportClocks", 3, "clock jumps from 2 to 4: the message has stamp 3"),
-        (3, "Cristian", 3, "by -2.015 s: the error is at most half the round trip of 0.160 s"),
-        (3, "Ntp", 3, "after 4 round trips to the server"),
-        (5, "BasicMulticast", 3, "Device 1 delivers 0#9 before 0#8, although that was sent first"),
-        (5, "FifoTOSEQMulticast", 3, "before 0#1, which came first: the sequencer decides"),
-        (5, "ISISMulticast", 3, "before 0#1, which came first: the votes decide"),
-        (7, "Bully", 4, "Device 3 becomes the leader: no device is larger"),
-        (7, "BullyWithLateFailure", 4, "Device 2 starts again: device 3 answered, but no leader"),
-        (14, "MonitorDevice", 3, "brings the count 1 from device 0, and device 1 makes it 2"),
-        (14, "SafeMonitorDevice", 3, "the count 1 from device 0, and device 2 makes it 2"),
-        (14, "SafeBoundedBuffer", 3, "takes item 1: the buffer has come with the token"),
-        (14, "ReadersWriters", 3, "must wait: its condition is false"),
-    ],
-)
-def test_a_key_moment_gives_its_reason(lecture, algorithm, devices, part):
-    assert any(part in sentence for sentence in key_moments(lecture, algorithm, devices))
+REASONS = [
+    (2, "RipCommunication", 6, 18),
+    (2, "LinkFailureRip", 6, 15),
+    (3, "WallClocks", 3, 0),
+    (3, "LamportClocks", 3, 0),
+    (3, "Cristian", 3, 0),
+    (3, "Ntp", 3, 0),
+    (5, "BasicMulticast", 3, 19),
+    (5, "FifoTOSEQMulticast", 3, 3),
+    (5, "ISISMulticast", 3, 2),
+    (7, "Bully", 4, 0),
+    (7, "BullyWithLateFailure", 4, 1),
+    (14, "MonitorDevice", 3, 0),
+    (14, "SafeMonitorDevice", 3, 0),
+    (14, "SafeBoundedBuffer", 3, 0),
+    (14, "ReadersWriters", 3, 0),
+]
+"""Each run, and the index of the key moment that gives the reason."""
 
 
 @pytest.mark.parametrize(
-    ("lecture", "name", "algorithm", "devices", "part"),
+    ("lecture", "algorithm", "devices", "index"),
+    REASONS,
+    ids=[algorithm for _, algorithm, *_ in REASONS],
+)
+def test_a_key_moment_gives_its_reason(lecture, algorithm, devices, index, snapshot):
+    assert key_moments(lecture, algorithm, devices)[index] == snapshot
+
+
+@pytest.mark.parametrize(
+    ("lecture", "name", "algorithm", "devices", "index"),
     [
-        (7, "announces_again_and_again", "Bully", 4, "Device 2 leads as well as device 3"),
-        (8, "answers_at_once", "GfsNetwork", 7, "although it is on only 1 of 3 replicas"),
-        (9, "first_answer_is_enough", "MapReduceNetwork", 6, "from only 1 of 2 mappers"),
+        pytest.param(7, "announces_again_and_again", "Bully", 4, 1, id="two leaders"),
+        pytest.param(8, "answers_at_once", "GfsNetwork", 7, 0, id="early confirmation"),
+        pytest.param(9, "first_answer_is_enough", "MapReduceNetwork", 6, 0, id="early reduction"),
     ],
 )
-def test_a_mistake_is_described_as_it_happens(lecture, name, algorithm, devices, part, tmp_path):
+def test_a_mistake_is_described_as_it_happens(
+    lecture, name, algorithm, devices, index, tmp_path, snapshot
+):
     settings = {}
     if lecture == 9:
         settings = {"BOOKS_FOLDER": "tests/lectures/books", "RESULTS_FOLDER": str(tmp_path / "out")}
     exercises = mistake(lecture, name, tmp_path)
     sentences = key_moments(lecture, algorithm, devices, exercises, settings=settings)
-    assert any(part in sentence for sentence in sentences)
+    assert sentences[index] == snapshot
 
 
-def test_a_content_that_only_a_relay_brings_is_a_key_moment():
+def test_a_content_that_only_a_relay_brings_is_a_key_moment(snapshot):
     network = Network.parse({"link": [{"from": 0, "to": 2, "loss": 1.0}]})
     sentences = key_moments(5, "ReliableMulticast", 3, network=network)
-    assert "Device 2 delivers 0#2 because device 1 has relayed it" in sentences
+    relayed = next(sentence for sentence in sentences if "0#2" in sentence)
+    assert set(list_numbers(relayed.replace("0#2", ""))) == {1, 2}
+    assert relayed == snapshot
 
 
-@pytest.mark.parametrize(
-    ("algorithm", "ending"),
-    [("Retrying", "executes it again"), ("ExactlyOnce", "replies without executing it again")],
-)
-def test_a_duplicate_from_the_network_is_recognized(algorithm, ending):
+@pytest.mark.parametrize("algorithm", ["Retrying", "ExactlyOnce"])
+def test_a_duplicate_from_the_network_is_recognized(algorithm, snapshot):
     network = Network.parse({"duplicate": 0.5})
     sentences = key_moments(17, algorithm, 3, network=network)
-    duplicates = [sentence for sentence in sentences if "is a duplicate" in sentence]
-    assert duplicates
-    assert all(sentence.endswith(ending) for sentence in duplicates)
+    # The duplicates of the first request are mixed with the key moments of the fault itself.
+    duplicates = [sentence for sentence in sentences if "#3" in sentence or "#4" in sentence]
+    assert len(duplicates) == 2
+    assert duplicates == snapshot
 
 
-def test_a_reply_says_how_often_its_call_was_executed():
+def test_a_reply_says_how_often_its_call_was_executed(snapshot):
     network = Network.parse({"duplicate": 0.5})
-    twice = "has executed that call 2 times"
-    assert any(twice in sentence for sentence in key_moments(17, "Retrying", 3, network=network))
-    assert not any("times" in text for text in key_moments(17, "ExactlyOnce", 3, network=network))
+
+    def list_replies(algorithm):
+        # Each result begins with b1. A sentence with the number of a request is about a duplicate.
+        sentences = key_moments(17, algorithm, 3, network=network)
+        return [sentence for sentence in sentences if "b1" in sentence and "#" not in sentence]
+
+    replies = list_replies("ExactlyOnce")
+    without_results_and_devices = {re.sub(r"'\w+'|\d", "", reply) for reply in replies}
+    assert len(without_results_and_devices) == 1
+    assert [list_replies("Retrying")[0], replies[0]] == snapshot
 
 
 @pytest.mark.parametrize(
@@ -128,10 +145,9 @@ class AllAtOnce(PingPong):
 """
 
 
-@pytest.mark.parametrize(
-    ("algorithm", "sentences"),
-    [("Ring", ["The ping is back at device 0, after 3 hops"]), ("AllAtOnce", [])],
-)
-def test_only_a_ping_that_is_passed_on_comes_back(algorithm, sentences, tmp_path):
+@pytest.mark.parametrize(("algorithm", "count"), [("Ring", 1), ("AllAtOnce", 0)])
+def test_only_a_ping_that_is_passed_on_comes_back(algorithm, count, tmp_path, snapshot):
     (tmp_path / "demo.py").write_text(PINGS, encoding="utf-8")
-    assert key_moments(0, algorithm, 3, tmp_path) == sentences
+    sentences = key_moments(0, algorithm, 3, tmp_path)
+    assert len(sentences) == count
+    assert sentences == snapshot
