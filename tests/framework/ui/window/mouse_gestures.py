@@ -7,6 +7,7 @@ from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
+from emulators.views.visualization.device_menu import list_offers
 from tests.framework.ui.window.window_helpers import settled
 
 LEFT = Qt.MouseButton.LeftButton
@@ -41,7 +42,14 @@ def entries(menu):
     return {item.text(): item for item in menu.actions() if item.text() and item.isEnabled()}
 
 
-def choose(shown, index, text):
+def choose(shown, index, command):
+    """Click the entry in the menu of a device that does the same as a typed command."""
+    offers = list_offers(shown.session.snapshot.step, index)
+    (title,) = (offer.title for offer in offers if offer.line == command)
+    click_entry(shown, index, title)
+
+
+def click_entry(shown, index, text):
     """Click an entry in the menu of a device."""
     menu = right_click(shown.network, device(shown, index))
     QTest.mouseClick(menu, LEFT, pos=menu.actionGeometry(entries(menu)[text]).center())

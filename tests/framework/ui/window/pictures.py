@@ -1,16 +1,13 @@
 """Compares what a view looks like with a stored picture, with a tolerance for other letters.
 
-A picture that is missing is an error; ``WRITE_SNAPSHOTS=1 python3 -m pytest …`` writes it anew.
+``--snapshot-update`` rewrites a stored picture only if it differs by more than that.
 """
-
-import os
-from pathlib import Path
 
 import pytest
 from PyQt6.QtCore import QSize, Qt
 from PyQt6.QtGui import QFont, QFontDatabase, QImage
+from syrupy.extensions.image import PNGImageSnapshotExtension
 
-FOLDER = Path(__file__).resolve().parents[3] / "snapshots"
 FAMILY = "DejaVu Sans"
 SHRUNK = QSize(160, 100)
 LARGE = 48
@@ -42,18 +39,30 @@ def differences(one, other):
     return sum(apart) / len(apart), sum(value > LARGE for value in apart) / len(apart)
 
 
-def compare(view, name, tmp_path):
-    """Fail where a view does not look as it did when its picture was stored."""
-    image = view.grab().toImage()
-    stored = FOLDER / f"{name}.png"
-    if os.environ.get("WRITE_SNAPSHOTS"):
-        FOLDER.mkdir(exist_ok=True)
-        assert image.save(str(stored))
-    assert stored.exists(), f"there is no {stored}"
-    wanted = QImage(str(stored))
-    assert image.size() == wanted.size()
-    average, large = differences(image, wanted)
+def photograph(view, folder):
+    """Return what a view looks like as a PNG, and leave that in the folder for a person to see."""
+    file = folder / "actual.png"
+    assert view.grab().save(str(file))
+    return file.read_bytes()
+
+
+class SimilarPicture(PNGImageSnapshotExtension):
+    """A stored picture, which matches any picture that looks nearly the same."""
+
+    def matches(self, *, serialized_data, snapshot_data):
+        return describe_mismatch(serialized_data, snapshot_data) is None
+
+    def diff_lines(self, serialized_data, snapshot_data):
+        yield f"actual.png in tmp_path {describe_mismatch(serialized_data, snapshot_data)}"
+
+
+def describe_mismatch(actual_png, stored_png):
+    """Say how two pictures differ, or return None if that is within the tolerance."""
+    actual = QImage.fromData(actual_png)
+    stored = QImage.fromData(stored_png or b"")
+    if actual.size() != stored.size():
+        return f"has the size {actual.size()}, not {stored.size()}"
+    average, large = differences(actual, stored)
     if average > MOST_ON_AVERAGE or large > MOST_LARGE:
-        actual = tmp_path / f"{name}.png"
-        image.save(str(actual))
-        pytest.fail(f"{actual} differs from {stored}: {average:.1f} on average, {large:.1%} a lot")
+        return f"differs by {average:.1f} on average, and {large:.1%} of it a lot"
+    return None

@@ -15,7 +15,7 @@ from tests.framework.ui.window.accessibility import (
     Accessible,
     name_changes,
 )
-from tests.framework.ui.window.window_helpers import go_to, resize, settled, wait
+from tests.framework.ui.window.window_helpers import go_to, numbers_in, resize, settled, wait
 
 Key = Qt.Key
 SHIFT = Qt.KeyboardModifier.ShiftModifier
@@ -153,20 +153,28 @@ def test_every_control_of_the_start_window_has_an_accessible_name(app, monkeypat
 
 
 @pytest.mark.slow
-def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown):
+def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown, snapshot):
     objects = {(item.role, item.name): item for item in Accessible.of(shown).descendants()}
     assert (STATIC_TEXT, shown.headline.text) in objects
-    assert {(BUTTON, "Next"), (MENU_ITEM, "Run to the end")} <= set(objects)
-    assert objects[SLIDER, "Timeline"].value == "3"
+    assert (BUTTON, shown.actions_table["step"].text()) in objects
+    assert (MENU_ITEM, shown.actions_table["end"].text()) in objects
+    assert objects[SLIDER, shown.footer.slider.accessibleName()].value == "3"
     step = Accessible.of(shown.headline)
-    assert (step.name, step.description) == ("Current step", f"Step 3: {shown.headline.text}")
+    description = step.description.replace(shown.headline.text, "HEADLINE")
+    assert ("HEADLINE" in description, numbers_in(description)) == (True, [3])
+    assert (step.name, description) == snapshot
 
 
 @pytest.mark.slow
-def test_a_new_step_and_a_refusal_are_reported_for_the_control_with_the_focus(shown):
+def test_a_new_step_and_a_refusal_are_reported_for_the_control_with_the_focus(shown, snapshot):
     with name_changes(shown.network) as names:
         type_key(shown, Key.Key_Space)
         type_key(shown, Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
-    assert names == [f"Step 4: {shown.headline.text}. Devices", "There is nothing to undo. Devices"]
+    step, refusal = names
+    step = step.replace(shown.headline.text, "HEADLINE")
+    assert ("HEADLINE" in step, numbers_in(step)) == (True, [4])
     type_key(shown, Key.Key_F6)
-    assert Accessible.of(shown.network).name == "Devices"
+    own_name = Accessible.of(shown.network).name
+    assert own_name != refusal
+    assert all(name.endswith(own_name) for name in names)
+    assert (step, refusal, own_name) == snapshot

@@ -13,6 +13,7 @@ from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.ui.window.mouse_gestures import (
     LEFT,
     choose,
+    click_entry,
     device,
     draw,
     entries,
@@ -24,6 +25,7 @@ from tests.framework.ui.window.mouse_gestures import (
 from tests.framework.ui.window.window_helpers import (
     SOLUTIONS,
     go_to,
+    numbers_in,
     press,
     settled,
     show_network,
@@ -52,12 +54,13 @@ def type_in(shown, form, text):
 
 
 @pytest.mark.slow
-def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
+def test_the_menu_has_the_offers_under_the_name_of_the_device(counter, snapshot):
     menu = right_click(counter.network, device(counter, 1))
     titles = [offer.title for offer in list_offers(counter.session.snapshot.step, 1)]
     assert menu.actions()[0].text() == "Device 1"
     shown = [text for text in entries(menu) if "…" not in text]
-    assert shown == [*titles, "Why", "Stop only at its messages"]
+    assert shown[:-2] == titles
+    assert shown[-2:] == snapshot
 
 
 @pytest.mark.slow
@@ -81,28 +84,31 @@ def test_the_menu_opens_by_a_second_click_a_key_and_in_the_diagram(shown):
 
 
 @pytest.mark.slow
-def test_a_form_keeps_its_error_until_the_value_is_right(counter):
-    choose(counter, 1, "Increment…")
+def test_a_form_keeps_its_error_until_the_value_is_right(counter, snapshot):
+    click_entry(counter, 1, "Increment…")
     form = counter.findChild(RequestForm)
     assert form.fields[0].selectedText() == "1"
     type_in(counter, form, "many")
-    assert "whole number" in form.problem.text()
+    assert form.problem.text() == snapshot(name="problem")
     assert (form.isVisible(), counter.banner.text) == (True, "")
     form.fields[0].selectAll()
     type_in(counter, form, "7")
     assert QApplication.activeModalWidget() is None
-    assert counter.session.snapshot.undo_description == "ask device 1: increment by 7"
+    request = counter.session.snapshot.undo_description
+    assert numbers_in(request) == [1, 7]
+    assert request == snapshot(name="request")
 
 
 @pytest.mark.slow
 def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
     go_to(counter, 5)
-    choose(counter, 1, "Increment by 1")
+    choose(counter, 1, "request 1 increment 1")
+    request = counter.session.snapshot.undo_description
     counter.session.request("go_to", 5)
     counter.session.request("act", "crash", 9)
     settled(counter.session)
-    assert counter.session.snapshot.undo_description == "ask device 1: increment by 1"
-    choose(counter, 2, "Decrement by 1")
+    assert counter.session.snapshot.undo_description == request != ""
+    choose(counter, 2, "request 2 decrement 1")
     go_to(counter, 20)
     assert [event.device for event in counter.session.events if event.kind == "request"] == [2]
 
@@ -120,7 +126,7 @@ def test_a_notice_moves_nothing(counter):
 @pytest.mark.slow
 def test_a_fault_that_the_checks_rule_out_gets_no_notice(counter):
     go_to(show_network(counter), 5)
-    choose(counter, 2, "Crash")
+    choose(counter, 2, "crash 2")
     assert not counter.banner.isVisible()
 
 
@@ -144,11 +150,11 @@ def test_the_groups_are_named_while_drawing_and_escape_cancels(shown):
 
 
 @pytest.mark.slow
-def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
+def test_a_stroke_that_cuts_nothing_more_is_no_action(shown, snapshot):
     for _ in range(2):
         draw(shown, *loop_around(shown, 0))
     assert len(splits(shown)) == 1
-    assert "does not separate any more devices" in shown.banner.text
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -162,25 +168,27 @@ def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
 
 
 @pytest.mark.slow
-def test_deliver_next_is_disabled_for_a_paused_receiver(shown):
+def test_deliver_next_is_disabled_for_a_paused_receiver(shown, snapshot):
     go_to(shown, 1)
     message = shown.session.snapshot.waiting[0]
     shown.session.request("act", "pause", message.destination)
     settled(shown.session)
-    assert "is paused" in shown.session.find_refusal("pick", message.serial)
+    refusal = shown.session.find_refusal("pick", message.serial)
+    assert refusal
+    assert refusal == snapshot
 
 
 @pytest.mark.slow
-def test_undo_returns_to_the_step_without_the_action(shown):
+def test_undo_returns_to_the_step_without_the_action(shown, snapshot):
     undo = shown.footer.buttons["undo"]
     go_to(shown, 3)
     assert not undo.isEnabled()
-    choose(shown, 1, "Crash")
+    choose(shown, 1, "crash 1")
     go_to(shown, 6)
     undo.click()
     settled(shown.session)
     assert (shown.session.snapshot.position, shown.session.get_device(1).flags) == (3, ())
-    assert shown.banner.text == "Undone: crash device 1"
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -190,49 +198,54 @@ def test_an_action_at_the_end_is_done_a_step_before_it(shown):
     shown.session.request("act", "isolate", 1)
     settled(shown.session)
     assert shown.session.snapshot.position == end - 1
-    assert "Results" not in shown.session.snapshot.output
+    assert "heard" not in shown.session.snapshot.output
     press(shown, Key.Key_Return)
-    assert shown.session.snapshot.output.count("Results") == 1
+    assert shown.session.snapshot.output.count("heard") == 4  # once for each device
 
 
 @pytest.mark.slow
-def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
+def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown, snapshot):
     press(shown, Key.Key_V)
     assert "live" in shown.header.title.text()
     assert shown.actions_table["clients"].isChecked()
     go_to(shown, 1000)
     press(shown, Key.Key_Space)
-    assert "until you act" in shown.banner.text
+    assert shown.session.snapshot.is_waiting
+    assert shown.banner.text == snapshot
     press(shown, Key.Key_Return)
     assert shown.session.snapshot.ended
     press(shown, Key.Key_V)
     assert shown.session.snapshot.ended
     assert shown.actions_table["clients"].isChecked()
-    buttons = {button.text(): button for button in QApplication.activeModalWidget().buttons()}
-    buttons["Start over"].click()
+    box = QApplication.activeModalWidget()
+    (accept,) = (
+        item for item in box.buttons() if box.buttonRole(item) == box.ButtonRole.AcceptRole
+    )
+    accept.click()
     settled(shown.session)
     assert (shown.session.snapshot.position, shown.session.snapshot.has_been_live) == (0, False)
 
 
 @pytest.mark.slow
-def test_one_click_continues_a_healed_scene_live(app):
+def test_one_click_continues_a_healed_scene_live(app, snapshot):
     shown = window(RunConfig(6, "PAXOS", "stepping", 5, seed=1, exercises=SOLUTIONS))
     switch = shown.footer.buttons["clients"]
     shown.session.request("act_as_typed", "isolate 3 4")
     go_to(shown, 95)
-    assert (switch.text(), switch.isChecked()) == ("Live", False)
+    usual_label = switch.text()
+    assert (switch.is_primary, switch.isChecked()) == (False, False)
     shown.session.request("act_as_typed", "heal")
     settled(shown.session)
-    assert switch.text() == "Continue live"
+    assert switch.is_primary
+    assert (usual_label, switch.text()) == snapshot(name="labels")
     QTest.mouseClick(switch, LEFT)
     settled(shown.session)
-    assert (switch.text(), switch.isChecked(), shown.session.snapshot.position) == (
-        "Live",
-        True,
-        95,
-    )
+    assert (switch.text(), switch.isChecked()) == (usual_label, True)
+    assert shown.session.snapshot.position == 95
     press(shown, Key.Key_Return)
-    assert to_plain_text(shown.session.snapshot.step.sentence) == "Finished: 5 of 5 decided 6"
+    result = to_plain_text(shown.session.snapshot.step.sentence)
+    assert numbers_in(result) == [5, 5, 6]
+    assert result == snapshot(name="result")
 
 
 @pytest.mark.slow

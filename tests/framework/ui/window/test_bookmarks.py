@@ -56,11 +56,13 @@ def captions(shown):
     return {caption.step: caption.text for caption in shown.session.snapshot.captions}
 
 
-def test_the_clicker_goes_from_bookmark_to_bookmark_and_back_the_same_way(shown):
+def test_the_clicker_goes_from_bookmark_to_bookmark_and_back_the_same_way(shown, snapshot):
     there = [told(shown, Key.Key_PageDown) for _ in range(5)]
     assert [position for position, _ in there] == [3, 8, 8, 8, 8]
-    assert (there[4], "last bookmark" in shown.banner.text) == (there[2], True)
-    assert (there[0][1], there[2][1]) == ("It <b>begins</b>.", "Answer: Device 1.")
+    assert there[4] == there[2]
+    assert shown.banner.text == snapshot
+    assert there[0][1] == "It <b>begins</b>."
+    assert "Device 1." in there[2][1]
     assert [told(shown, Key.Key_PageUp) for _ in range(2)] == there[1::-1]
 
 
@@ -102,10 +104,11 @@ def test_escape_leaves_a_caption_as_it_was_and_remove_takes_the_bookmark_away(sh
 
 
 @pytest.mark.slow
-def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown):
+def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown, snapshot):
     go_to(shown, 5)
     request(shown, "act", "crash", 1)
-    assert (list(captions(shown)), "1 bookmark stays" in shown.banner.text) == ([3], True)
+    assert list(captions(shown)) == [3]
+    assert shown.banner.text == snapshot
     menu = shown.findChild(BookmarkMenu)
     menu.fill()
     menu.actions()[-1].trigger()
@@ -157,7 +160,7 @@ def test_who_saves_on_closing_finds_the_bookmarks_again(shown, opened, tmp_path)
 
 def exported(shown, path):
     shown.export(str(path))
-    wait(lambda: shown.banner.text.startswith("Saved"))
+    wait(path.exists)  # Writing blocks the window, so the file is then complete.
     return path
 
 
@@ -181,8 +184,8 @@ def test_an_animation_has_a_frame_for_each_slide(shown, tmp_path):
 
 
 @pytest.mark.slow
-def test_slides_of_a_run_without_bookmarks_say_which_steps_they_show(opened, tmp_path):
+def test_slides_of_a_run_without_bookmarks_say_which_steps_they_show(opened, tmp_path, snapshot):
     shown = opened()
     go_to(shown, 4)
     exported(shown, tmp_path / "run.pdf")
-    assert "no bookmarks" in shown.banner.text
+    assert shown.banner.text == snapshot

@@ -5,10 +5,10 @@ import pytest
 from emulators.execution.course.catalog import using_course
 from emulators.ui.checklists.results import CaseResult
 from emulators.ui.window.start.start_window import StartWindow
-from emulators.ui.window.start.student_work import ResultOrigin
+from emulators.ui.window.start.student_work import LectureScore, ResultOrigin
 from tests.framework.ui.checklists.small_course import write_course
 from tests.framework.ui.window.test_checks_on_saving import enter
-from tests.framework.ui.window.window_helpers import wait
+from tests.framework.ui.window.window_helpers import numbers_in, wait
 
 DECLARATION = """from emulators.api.lectures import Lecture
 from lectures.lecture42_telling import limits
@@ -62,7 +62,12 @@ def desk(app, course):
 def score_after_check(desk):
     desk.check_all()
     wait(lambda: not desk.checker.is_running)
-    return str(desk.work.score)
+    return desk.work.score
+
+
+def shows_stale_score(desk):
+    score = desk.work.score
+    return score.is_stale and desk.points.text() in (str(score), score.describe())
 
 
 @pytest.mark.slow
@@ -79,7 +84,7 @@ def score_after_check(desk):
 def test_a_change_to_a_file_of_the_lecture_makes_the_score_stale(desk, course, name):
     append(course / name, "# changed\n")
     desk.work.refresh()
-    assert str(desk.work.score) == "was 4/4"
+    assert desk.work.score == LectureScore(4, 4, bonus=0, is_stale=True)
 
 
 @pytest.mark.sampled(every=3)
@@ -94,8 +99,9 @@ def test_a_change_to_another_file_keeps_the_score(desk, course, name):
 @pytest.mark.parametrize("name", [SUITE_FILE, "course.toml", next(iter(FILES))])
 def test_the_window_notices_a_new_mistake_by_itself(desk, course, name):
     append(course / name, "(")
-    wait(lambda: "before your edit" in desk.points.text() or "was" in desk.points.text())
-    assert "line" in desk.page.note.text()
+    wait(lambda: shows_stale_score(desk))
+    last_line = len((course / name).read_text("utf-8").splitlines())
+    assert last_line in numbers_in(desk.page.note.text())
 
 
 @pytest.mark.slow
@@ -112,13 +118,13 @@ def test_a_result_is_stale_if_the_lecture_changed_during_its_check(desk, course)
 def test_a_check_uses_the_lecture_as_it_is_now(desk, course):
     marker = course / "imported"
     append(course / SUITE_FILE, f"{NEW_CASE}\nopen({str(marker)!r}, 'w').close()\n")
-    assert score_after_check(desk) == "✓ 8/8 +1"
+    assert score_after_check(desk) == LectureScore(8, 8, bonus=1, is_stale=False)
     desk.checker.close()
     marker.unlink()
     desk.checker.prepare(desk.work)
     wait(marker.exists)  # the spare process has the old module now
     append(course / "lectures/lecture42_telling/limits.py", "DEVICES = 3\n")
-    assert score_after_check(desk) == "4/8 +1"
+    assert score_after_check(desk) == LectureScore(4, 8, bonus=1, is_stale=False)
 
 
 @pytest.mark.slow
@@ -126,4 +132,4 @@ def test_a_stored_score_follows_the_points_of_the_course(desk, course):
     points = "".join(f"{name} = 0.5\n" for name in desk.work.outline.cases)
     append(course / "course.toml", f"\n[points.42]\n{points}")
     desk.work.refresh()
-    assert str(desk.work.score) == "was 1.5/1.5"
+    assert desk.work.score == LectureScore(1.5, 1.5, bonus=0, is_stale=True)

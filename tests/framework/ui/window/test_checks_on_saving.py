@@ -9,14 +9,14 @@ import psutil
 import pytest
 from PyQt6.QtCore import Qt, QUrl
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QLabel
+from PyQt6.QtWidgets import QLabel, QToolBar
 
 from benchmarks.start_window import time_first_verdict
 from emulators.execution.course.catalog import using_course
 from emulators.execution.runs.config import RunConfig
 from emulators.ui.checklists.job import Concluded, Explanation
 from emulators.ui.checklists.program_version import ProgramVersion
-from emulators.ui.checklists.results import CaseResult, Verdict
+from emulators.ui.checklists.results import CaseResult, ProgressUpdate, Verdict
 from emulators.ui.window.app import run_stepping
 from emulators.ui.window.file_watcher import FileWatcher
 from emulators.ui.window.main_window import MainWindow
@@ -25,13 +25,13 @@ from emulators.ui.window.start.output_view import OutputView
 from emulators.ui.window.start.result_card import CardContent
 from emulators.ui.window.start.run_view import RunView
 from emulators.ui.window.start.start_window import StartWindow
-from emulators.ui.window.start.student_work import ResultOrigin
+from emulators.ui.window.start.student_work import LectureScore, ResultOrigin
 from emulators.ui.window.widgets.user_settings import open_settings
 from emulators.views.explanation.answer import Why, WhyLine, WhyStep
 from tests.framework.command_line import command
 from tests.framework.ui.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.ui.window.test_start_window import when_shown
-from tests.framework.ui.window.window_helpers import wait
+from tests.framework.ui.window.window_helpers import Heard, names_line, numbers_in, wait
 
 
 @pytest.fixture
@@ -148,15 +148,18 @@ def test_saving_a_helper_counts_and_saving_another_file_does_not(app, file):
 
 
 @pytest.mark.slow
-def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
+def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk, snapshot):
     save(desk, WRONG)
     card = desk.page.cards["three"]
     assert "self.heard += 1 // (3" in card.body.toPlainText().replace("\u200b", "")
     assert card.open_button.isVisible()
-    assert "Checked: Teller, async, 3 devices" in card.body.toPlainText()
-    assert str(desk.work.score) == "1/4"
+    checked_run = desk.work.get_result("three").looked_at
+    assert checked_run in card.body.toPlainText()
+    assert {"Teller", "async", "3"} <= set(re.findall(r"\w+", checked_run))
+    assert desk.work.score == LectureScore(1, 4, bonus=0, is_stale=False)
     save(desk, RIGHT)
-    assert str(desk.work.score) == "✓ 4/4 +1"
+    assert desk.work.score == LectureScore(4, 4, bonus=1, is_stale=False)
+    assert str(desk.work.score) == snapshot
     desk.page.next_button.click()
     assert desk.algorithm.currentText() == "Listener"
 
@@ -168,7 +171,7 @@ def test_saving_during_a_check_begins_it_anew(earlier_processes, desk, file):
     processes = descendants() - earlier_processes
     assert processes
     save(desk, "x = (")
-    assert "line 1" in desk.page.summary.body.toPlainText()
+    assert names_line(desk.page.summary.body.toPlainText(), file.name, 1)
     desk.close()
     assert have_ended(processes)
 
@@ -203,15 +206,17 @@ def test_a_failed_run_opens_at_the_step_that_is_asked_for(app, file, tmp_path):
 
 
 @pytest.mark.slow
-def test_the_window_of_an_earlier_version_says_so(app, file):
+def test_the_window_of_an_earlier_version_says_so(app, file, snapshot):
     said = []
 
     def look(shown):
-        said.extend(label.text() for label in shown.findChildren(QLabel) if label.isVisible())
+        labels = shown.findChild(QToolBar).findChildren(QLabel)
+        said.extend(label.text() for label in labels if label.isVisible())
 
     when_shown(app, MainWindow, look)
     run_stepping(RunConfig(42, "Teller"), is_outdated=True)
-    assert "out of date" in "".join(said)
+    assert said
+    assert said == snapshot
 
 
 @pytest.mark.slow
@@ -236,18 +241,19 @@ def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
     why = Why(steps=(WhyStep("It starts.", step=7),))
     card = desk.page.summary
     card.show_content(CardContent("", explanation=Explanation(why, recording)), desk.theme)
-    assert "Step 7" in card.body.toPlainText()
+    assert 7 in numbers_in(card.body.toPlainText())
     assert ("href" in card.body.toHtml()) == bool(recording)
 
 
 @pytest.mark.slow
-def test_a_lecture_with_all_points_says_so_and_offers_the_next(app):
+def test_a_lecture_with_all_points_says_so_and_offers_the_next(app, snapshot):
     desk = StartWindow()
     desk.lectures.setCurrentRow(1)
     assert desk.page.lecture_button.isHidden()
     enter(desk, **dict.fromkeys(desk.work.outline.cases, "passed"))
     desk.choose_task(0)
-    assert "Lecture 1 is complete" in desk.page.summary.title.text()
+    assert desk.page.summary.content.tone == "good"
+    assert desk.page.summary.title.text() == snapshot
     desk.page.lecture_button.click()
     desk.close()
     assert desk.lecture.number == 2
@@ -272,21 +278,23 @@ def test_the_time_from_saving_to_a_verdict_is_measured(desk):
 
 
 @pytest.mark.slow
-def test_points_are_kept_and_are_stale_until_the_file_is_as_it_was(desk, file):
+def test_points_are_kept_and_are_stale_until_the_file_is_as_it_was(desk, file, snapshot):
     enter(desk, two="passed", three="failed")
     desk.close()
     file.write_text(WRONG, encoding="utf-8")
-    assert str(StartWindow().work.score) == "was 1/4"
+    stale = StartWindow().work.score
+    assert stale == LectureScore(1, 4, bonus=0, is_stale=True)
+    assert (str(stale), stale.describe()) == snapshot
     file.write_text(RIGHT, encoding="utf-8")
-    assert str(StartWindow().work.score) == "1/4"
+    assert StartWindow().work.score == LectureScore(1, 4, bonus=0, is_stale=False)
 
 
 @pytest.mark.slow
-def test_points_belong_to_their_folder(desk, tmp_path):
+def test_points_belong_to_their_folder(desk, tmp_path, snapshot):
     enter(desk, two="passed")
     desk.set_folder(tmp_path)
     assert desk.work.score is None
-    assert "There is no file" in desk.status.text()
+    assert desk.status.text().replace(str(desk.work.file), "FILE") == snapshot
 
 
 @pytest.mark.slow
@@ -337,7 +345,7 @@ def test_the_window_never_runs_the_program(app, file):
 
 
 @pytest.mark.slow
-def test_stop_ends_a_flood_and_the_processes_that_it_has_started(desk, file):
+def test_stop_ends_a_flood_and_the_processes_that_it_has_started(desk, file, snapshot):
     child = "subprocess.Popen([sys.executable, '-c', 'import time; time.sleep(99)'])"
     flood = "[os.write(1, b'flood' * 999) for _ in iter(int, 1)]"
     file.write_text(doing(f"{child}; {flood}"), encoding="utf-8")
@@ -348,18 +356,19 @@ def test_stop_ends_a_flood_and_the_processes_that_it_has_started(desk, file):
     processes = [first, *first.children(recursive=True)]
     view.stop_button.click()
     wait(lambda: view.status is not None)
-    assert "Interrupted" in view.card.title.text()
+    assert view.status == 130
+    assert view.card.title.text() == snapshot
     assert len(processes) > 1
     assert have_ended(processes)
 
 
-def test_a_flood_is_cut_and_its_lines_are_broken(app):
+def test_a_flood_is_cut_and_its_lines_are_broken(app, snapshot):
     view = OutputView()
     for _ in range(1_000):
         view.add("x" * 5_000)
     view.flush()
     lines = view.toPlainText().splitlines()
-    assert "some of it is omitted" in lines[1]
+    assert lines[1] == snapshot
     assert max(map(len, lines)) <= 2_000
     assert len(lines) < 1_000
 
@@ -379,11 +388,22 @@ def test_a_command_shows_its_verdict_with_why_and_offers_its_run(desk, file, nam
     assert not view.card.open_button.isHidden()
 
 
+def wait_for_progress(view):
+    """Wait until the title of a run's card says how much its search has tried."""
+    updates = Heard(view.process.update_received)
+
+    def shows_progress():
+        texts = [update.text for update in updates.values if isinstance(update, ProgressUpdate)]
+        return any(numbers_in(text) and text in view.card.title.text() for text in texts)
+
+    wait(shows_progress)
+
+
 @pytest.mark.slow
 def test_a_search_shows_its_progress_and_can_be_stopped(desk):
     desk.options.setText("--budget 600 --jobs 1")
     view = desk.stress()
-    wait(lambda: "Searching" in view.card.title.text())
+    wait_for_progress(view)
     view.stop_button.click()
     wait(lambda: view.status == 130)
 
@@ -393,10 +413,10 @@ def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
     desk.devices.setValue(30)  # The search must still be going on when it is stopped.
     desk.options.setText("--budget 600")
     view = desk.explore()
-    wait(lambda: "states" in view.card.title.text())
+    wait_for_progress(view)
     view.stop_button.click()
     wait(lambda: view.status is not None)
-    assert re.search(r"\d (states|random runs)", view.card.body.toPlainText())
+    assert numbers_in(view.card.body.toPlainText())
 
 
 @pytest.mark.slow
@@ -415,12 +435,12 @@ def test_step_keeps_a_chosen_network_unless_it_is_live(desk, no_process, chosen,
 
 
 @pytest.mark.slow
-def test_options_may_be_quoted(desk):
+def test_options_may_be_quoted(desk, snapshot):
     desk.options.setText(r'--record "my runs\a.jsonl"')
     assert desk.build_arguments()[-1] == r"my runs\a.jsonl"
     desk.options.setText('--record "my')
     assert desk.start() is None
-    assert "quotation mark" in desk.banner.text
+    assert desk.banner.text == snapshot
 
 
 def test_a_hint_is_shown_only_when_it_is_asked_for(desk):
@@ -449,7 +469,7 @@ def test_other_commands_stay_text(rest):
     assert "href" not in render_markdown(f"`python3 exercise_runner.py {rest}`")
 
 
-def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
+def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch, snapshot):
     started = []
     monkeypatch.setattr(
         "emulators.ui.window.start.editor._start_detached", lambda *words: started.append(words)
@@ -457,7 +477,7 @@ def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
     open_settings().setValue("editor", "my editor")
     desk.edit_button.click()
     assert started == [("my editor", str(file))]
-    assert "No editor could be started" in desk.banner.text
+    assert desk.banner.text.replace(str(file), "FILE") == snapshot
 
 
 @pytest.mark.slow
@@ -465,7 +485,7 @@ def test_an_editor_that_gives_up_is_told_with_the_whole_path(desk, file):
     file.write_text("raise SystemExit(3)", encoding="utf-8")
     open_settings().setValue("editor", sys.executable)
     desk.edit_button.click()
-    wait(lambda: "No editor could be started" in desk.banner.text)
+    wait(lambda: desk.banner.text and desk.banner._is_error)
     assert str(file) in desk.banner.text
 
 

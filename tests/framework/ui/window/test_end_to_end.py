@@ -21,11 +21,12 @@ import pytest
 
 from emulators.ui.window.widgets.user_settings import SETTINGS_VARIABLE
 from tests.framework.command_line import ROOT
+from tests.framework.ui.window.window_helpers import numbers_in
 
 pytestmark = pytest.mark.slow
 PATIENCE = 30.0
 START = "^Exercise Runner$"
-RUN = "^Lecture 4: SuzukiKasami"
+RUN = "4.*SuzukiKasami"
 SAVE = "^Save the run"
 LOG_PAGE_TURNS = """
 import sys
@@ -168,7 +169,7 @@ def person(tmp_path):
 
 def test_from_the_start_window_through_a_run(person):
     window = person.begin()
-    assert person.do("getwindowname", window).startswith("Lecture 4: SuzukiKasami, 5 devices")
+    assert numbers_in(person.do("getwindowname", window))[:2] == [4, 5]  # lecture and devices
     process = int(person.do("getwindowpid", window))
     assert process != person.program.pid
 

@@ -6,7 +6,7 @@ from PyQt6.QtTest import QTest
 
 from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.search.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS
-from tests.framework.ui.window.window_helpers import Heard, go_to, settled, wait
+from tests.framework.ui.window.window_helpers import Heard, go_to, numbers_in, settled, wait
 
 TWO_DEVICES = {"devices": 2, "synchronous": False}
 ENDLESS = HARMLESS.replace("range(2)", "range(10**9)").replace(
@@ -44,38 +44,43 @@ def test_a_counterexample_opens_as_a_branch_and_is_explained(opened, source, che
     go_to(window, 2)
     window.session.explore(check)
     settled(window.session)
-    snapshot = window.session.snapshot
-    assert (snapshot.branches[-1].fork_step, snapshot.branches[-1].title) == (2, "search from here")
-    assert snapshot.step.failure.title == title
+    assert window.session.snapshot.branches[-1].fork_step == 2
+    assert window.session.snapshot.step.failure.title == title
     assert window.questions.answer.why.lines
-    assert window.banner.text.startswith("Yes, this can go wrong from step 2")
+    assert numbers_in(window.banner.text)[0] == 2  # the step from which it has searched
 
 
 @pytest.mark.slow
-def test_a_search_that_finds_nothing_says_so_and_leaves_the_run_alone(opened):
+def test_a_search_that_finds_nothing_says_so_and_leaves_the_run_alone(opened, snapshot):
     window = opened(FAILS, **TWO_DEVICES)
     go_to(window, 3)
     window.actions_table["explore"].trigger()
     settled(window.session)
-    assert window.banner.text.startswith("Nothing goes wrong from step 3 within these bounds")
+    assert window.banner.text.splitlines()[0] == snapshot
     assert (window.session.snapshot.position, len(window.session.snapshot.branches)) == (3, 1)
 
 
 @pytest.mark.slow
-def test_escape_cancels_a_search(opened):
+def test_escape_cancels_a_search(opened, snapshot):
     window = opened(ENDLESS, **TWO_DEVICES)
     window.session.explore()
     wait(lambda: window.session.searched_states is not None)
     QTest.keyClick(window, Qt.Key.Key_Escape)
     noted = Heard(window.session.noted)
     settled(window.session)
-    assert noted.values == ["The search from step 0 was canceled"]
+    assert len(window.session.snapshot.branches) == 1
+    assert noted.values == snapshot
 
 
-def test_the_first_step_of_the_search_is_marked(explored):
-    session = explored(FAILS)
+def test_the_first_step_of_the_search_is_marked(begin, snapshot):
+    session = begin(FAILS, **TWO_DEVICES)
+    noted = Heard(session.noted)
+    do(session, "go_to", 2)
+    do(session, "explore", "")
+    assert noted.values[-1].splitlines()[0] == snapshot(name="answer")
     do(session, "go_to", 3)
-    assert "a search has chosen what happens" in to_plain_text(session.snapshot.step.above)
+    assert to_plain_text(session.snapshot.step.above) == snapshot(name="note")
+    assert session.snapshot.branches[-1].title == snapshot(name="branch")
 
 
 @pytest.mark.slow
@@ -110,8 +115,10 @@ def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path
 
 
 @pytest.mark.slow
-def test_a_counterexample_is_compared_with_another_order(explored):
+def test_a_counterexample_is_compared_with_another_order(explored, snapshot):
     session = explored(HANGS)
     noted = Heard(session.noted)
+    compared = Heard(session.compared)
     do(session, "avoid_violation")
-    assert noted.values[-1].startswith("This does not happen if device 1 receives")
+    assert len(compared.values) == 1
+    assert noted.values[-1] == snapshot

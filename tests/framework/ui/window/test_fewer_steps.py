@@ -8,6 +8,7 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     go_to,
+    numbers_in,
     press,
     sending,
     settled,
@@ -18,15 +19,16 @@ Key = Qt.Key
 
 
 @pytest.mark.slow
-def test_a_broadcast_is_one_step_while_the_switch_is_on(opened):
+def test_a_broadcast_is_one_step_while_the_switch_is_on(opened, snapshot):
     shown = opened(sending((0, 1, "hi"), (0, 2, "hi")))
     press(shown, Key.Key_K, Key.Key_Space)
-    assert shown.headline.text == "Device 0 sends Hello(text='hi') to all others"
-    assert shown.footer.hint.text().startswith("Broadcast as one")
+    assert shown.session.snapshot.position == 2
+    assert shown.headline.text == snapshot(name="headline")
+    assert shown.footer.hint._wordings == snapshot(name="hint")
     press(shown, Key.Key_B)
     assert shown.session.snapshot.position == 0
     press(shown, Key.Key_K, Key.Key_Space)
-    assert shown.headline.text == "Device 0 sends Hello(text='hi') to device 1"
+    assert (shown.session.snapshot.position, numbers_in(shown.headline.text)) == (1, [0, 1])
 
 
 @pytest.mark.slow
@@ -47,7 +49,7 @@ def test_next_back_and_run_stop_only_at_the_messages_of_one_device(begin):
 
 
 @pytest.mark.slow
-def test_next_change_goes_to_a_changed_mark_and_says_when_there_is_none(opened):
+def test_next_change_goes_to_a_changed_mark_and_says_when_there_is_none(opened, snapshot):
     shown = opened(TALK + "    def appearance(self): return {'role': str(self.heard > 1)}\n")
     go_to(shown, 1)
     press(shown, Key.Key_C)
@@ -57,7 +59,8 @@ def test_next_change_goes_to_a_changed_mark_and_says_when_there_is_none(opened):
     press(shown, Key.Key_C, Key.Key_C)
     last = shown.session.snapshot.position
     press(shown, Key.Key_C)
-    assert shown.banner.text == f"There is no change after step {last}: this is the end"
+    assert numbers_in(shown.banner.text) == [last]
+    assert shown.banner.text == snapshot
     shown.actions_table["change-back"].trigger()
     settled(shown.session)
     assert shown.session.snapshot.position == last

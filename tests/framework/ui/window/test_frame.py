@@ -7,7 +7,15 @@ from PyQt6.QtTest import QTest
 
 from emulators.execution.runs.run import EXERCISES, RunConfig
 from emulators.views.visualization.sentences import to_plain_text
-from tests.framework.ui.window.window_helpers import TALK, go_to, press, resize, settled, window
+from tests.framework.ui.window.window_helpers import (
+    TALK,
+    go_to,
+    numbers_in,
+    press,
+    resize,
+    settled,
+    window,
+)
 
 NESTED = TALK.replace(
     "self.heard = 0",
@@ -50,11 +58,12 @@ def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened
     shown = opened(NESTED)
     go_to(shown, 5)
     state = shown.inspector.state
-    assert "count 1 was 0" in [lines(state)[number] for number in state.marked]
+    (count,) = (lines(state)[row] for row in state.marked if lines(state)[row].startswith("count"))
+    assert numbers_in(count) == [1, 0]
     assert "▾ memory Memory" in lines(state)
-    assert is_in_view(state, lines(state).index("count 1 was 0"))
+    assert is_in_view(state, lines(state).index(count))
     state.anchorClicked.emit(QUrl(str(lines(state).index("▾ memory Memory"))))
-    assert {"▸ memory Memory", "count 1 was 0"} <= set(lines(state))
+    assert {"▸ memory Memory", count} <= set(lines(state))
     assert "name 'mine'" not in lines(state)
 
 
@@ -110,12 +119,13 @@ def test_the_list_of_properties_is_no_higher_than_its_text(opened):
     header.listing.close()
 
 
-def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened):
+def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened, snapshot):
     shown = opened(checks=("termination", "deadlock"))
-    assert shown.header.indicator.text() == "✓ no violation so far"
+    assert shown.header.indicator.label.tone == "good"
+    assert shown.header.indicator.text() == snapshot(name="indicator")
     shown.header.indicator.click()
     assert shown.header.listing.isVisible()
-    assert "✓ no deadlock" in shown.header.listing.toPlainText()
+    assert lines(shown.header.listing) == snapshot(name="listing")
     QTest.keyClick(shown.header.listing, Qt.Key.Key_Escape)
     assert not shown.header.listing.isVisible()
 

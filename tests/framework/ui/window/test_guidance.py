@@ -63,15 +63,17 @@ def test_a_role_is_a_breakpoint(opened):
     request(shown, "add_breakpoint", "old hand")
     shown.session.run(0)
     settled(shown.session)
-    assert (roles(shown).count("Old hand"), shown.banner.text) == (1, "Breakpoint: old hand")
+    assert roles(shown).count("Old hand") == 1
+    assert "old hand" in shown.banner.text
 
 
 @pytest.mark.slow
-def test_a_word_that_no_device_shows_leaves_the_run_where_it_is(opened):
+def test_a_word_that_no_device_shows_leaves_the_run_where_it_is(opened, snapshot):
     shown = opened(ROLES)
     request(shown, "run_until", "old hnad")
     assert shown.session.snapshot.position == 0
-    assert "did you mean old hand?" in shown.banner.text
+    assert "old hand" in shown.banner.text
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -91,7 +93,7 @@ def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
 
 @pytest.mark.slow
 def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened, tmp_path):
-    shown = opened()
+    shown = opened(seed=4711)
     for step in (2, 6):
         go_to(shown, step)
         request(
@@ -103,17 +105,18 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     go_to(shown, 2)
     assert shown.footer.slider.ticks == {2: "It ends badly", 6: ""}
     assert "It ends badly" in shown.headline.lead.text()
-    assert "seed" not in shown.header.title.text()
+    assert "4711" not in shown.header.title.text()
 
 
 @pytest.mark.slow
-def test_a_run_that_becomes_live_says_so(opened):
+def test_a_run_that_becomes_live_says_so(opened, snapshot):
     shown = opened()
+    headline = shown.headline.text
     assert not shown.actions_table["clients"].isChecked()
     press(shown, Qt.Key.Key_V)
     assert shown.actions_table["clients"].isChecked()
-    assert shown.banner.text.endswith("right-click a device whenever you like")
-    assert shown.headline.text == "Nothing has happened yet"
+    assert shown.banner.text == snapshot
+    assert shown.headline.text == headline
 
 
 @pytest.mark.slow
@@ -123,7 +126,7 @@ def test_undo_names_the_device_and_leaves_nothing_to_ask_about(opened, tmp_path)
     request(shown, "save", str(tmp_path / "second.jsonl"))
     request(shown, "act", "crash", 1)
     request(shown, "undo")
-    assert shown.banner.text == "Undone: crash node 1"
+    assert "node 1" in shown.banner.text
     shown.open_run(str(tmp_path / "first.jsonl"))
     settled(shown.session)
     assert not shown.findChildren(QMessageBox)
@@ -141,7 +144,7 @@ def test_no_button_moves_when_the_run_fails(opened):
 
 
 @pytest.mark.slow
-def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, tmp_path):
+def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, tmp_path, snapshot):
     failed = opened(FAILS)
     path = tmp_path / "failed.jsonl"
     request(failed, "finish")
@@ -154,7 +157,9 @@ def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, t
     wait(lambda: shown.questions.answer)
     settled(shown.session)
     assert {snapshot.position for snapshot in seen.values} == {2}
-    assert "this run fails at" in shown.header.indicator.text()
+    label = shown.header.indicator.label
+    assert (label.tone, label.step) == ("bad", failed.session.snapshot.failure_step)
+    assert shown.header.indicator.text() == snapshot
     go_to(shown, 3)
     assert shown.questions.answer.why.lines
 
@@ -171,9 +176,9 @@ def test_history_beside_an_answer_keeps_the_window_within_a_small_screen(opened)
 
 
 @pytest.mark.slow
-def test_the_window_says_that_it_writes_slides_before_it_does(opened, tmp_path):
+def test_the_window_says_that_it_writes_slides_before_it_does(opened, tmp_path, snapshot):
     shown = opened()
     said = Heard(shown.session.noted)
     shown.export(str(tmp_path / "run.pdf"))
-    wait(lambda: shown.banner.text.startswith("Saved"))
-    assert said.values[0] == "Writing run.pdf …"
+    wait((tmp_path / "run.pdf").exists)
+    assert said.values[0] == snapshot

@@ -83,13 +83,14 @@ def test_an_exception_is_explained_without_code_until_a_button_asks_for_it(solut
 
 
 @pytest.mark.slow
-def test_an_answer_without_code_has_the_values(solution):
+def test_an_answer_without_code_has_the_values(solution, snapshot):
     go_to(solution, 4)
     solution.session.ask("1 best")
     settled(solution.session)
     text = solution.why.steps.toPlainText().replace("\u200b", "")
-    assert "from {'apples': 0} to {'apples': 30}" in text
-    assert not re.search(r"(?i)line \d|_best|offer\.price", text)
+    assert re.search(r"{'apples': 0}.*{'apples': 30}", text)
+    assert not re.search(r"_best|offer\.price", text)
+    assert text == snapshot
     assert SECRET not in text
 
 

@@ -57,9 +57,9 @@ def test_space_and_a_clicker_step_and_enter_finishes(shown):
 @pytest.mark.slow
 def test_tab_and_s_pick_and_e_swaps(shown):
     for widget in each_focus(shown):
-        was_synchronous = ", sync," in shown.session.snapshot.about
+        was_async = "async" in shown.session.snapshot.about
         type_in(shown, Key.Key_E)
-        assert (", sync," in shown.session.snapshot.about) != was_synchronous, widget
+        assert ("async" in shown.session.snapshot.about) != was_async, widget
         type_in(shown, Key.Key_Tab, Key.Key_S)
         assert shown.session.events[-1].kind == "pick", widget
         type_in(shown, Key.Key_Escape)

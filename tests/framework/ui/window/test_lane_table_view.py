@@ -8,6 +8,7 @@ from PyQt6.QtCore import QCoreApplication, QPoint, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
+from emulators.engine.events.wording import format_action_title
 from emulators.execution.course.catalog import current_course
 from emulators.execution.properties import subjects
 from emulators.execution.runs.run import RunConfig
@@ -20,6 +21,7 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     go_to,
+    numbers_in,
     sending,
     settled,
     window,
@@ -115,7 +117,7 @@ def test_a_long_list_is_only_counted_in_the_table(opened):
     shown = opened(TALK.replace("= message.source", "= list(range(80))"))
     shown.show_lecture_view(True)
     go_to(shown, 10)
-    assert "80 entries" in texts(laid_out(shown).network.picture)
+    assert [80] in map(numbers_in, texts(laid_out(shown).network.picture))
 
 
 @pytest.mark.slow
@@ -129,7 +131,7 @@ def test_keys_choose_a_message_in_transit_and_open_its_menu_beside_the_table(own
     assert selected == [first, second, first]
     QTest.keyClick(own.network, Qt.Key.Key_X)
     menu = QApplication.activePopupWidget()
-    next(item for item in menu.actions() if item.text() == "Lose").trigger()
+    next(item for item in menu.actions() if item.text() == format_action_title("drop")).trigger()
     menu.close()
     done(own)
     assert [row.message for row in own.session.events if row.kind == "lose"] == [first]

@@ -1,11 +1,14 @@
 """The lecture view: few controls, one headline, menus that stay put, and no answers given away."""
 
+import re
+
 import pytest
 from msgspec.structs import replace
 from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QInputDialog, QMenu, QPushButton
 
+from emulators.engine.events.wording import format_action_title
 from emulators.engine.scenarios.actions import Action
 from emulators.execution.course.catalog import current_course
 from emulators.execution.runs.run import RunConfig
@@ -18,6 +21,7 @@ from tests.framework.ui.window.window_helpers import (
     SOLUTIONS,
     TALK,
     go_to,
+    numbers_in,
     press,
     settled,
     wait,
@@ -40,9 +44,9 @@ def press_with_control(shown, key):
 
 
 def buttons(shown):
-    return {
-        button.text() for button in shown.footer.findChildren(QPushButton) if button.isVisible()
-    }
+    """Return the ids of the actions whose buttons the footer shows."""
+    ids = {button: name for name, button in shown.footer.buttons.items()}
+    return {ids[button] for button in shown.footer.findChildren(QPushButton) if button.isVisible()}
 
 
 @pytest.fixture
@@ -56,18 +60,10 @@ def token_run(app):
 @pytest.mark.slow
 def test_a_live_run_opens_with_few_buttons_and_f4_switches_to_the_full_view(opened):
     shown = opened(actions=LIVE)
-    assert buttons(shown) == {
-        "◀ Back",
-        "Next ▶",
-        "Next key moment",
-        "Play",
-        "Undo",
-        "Live",
-        "Lecture view",
-    }
+    assert buttons(shown) == {"back", "step", "moment", "run", "undo", "clients", "lecture"}
     press(shown, Key.Key_F4)
     assert not shown.area.is_lecture_view
-    assert "Why?" in buttons(shown)
+    assert "why" in buttons(shown)
 
 
 def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
@@ -77,11 +73,11 @@ def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
 def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
     shown = window(load_captioned_run(current_course()[0]))
     assert shown.area.is_lecture_view
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Lecture view"}
+    assert buttons(shown) == {"back", "step", "moment", "run", "lecture"}
 
 
 @pytest.mark.slow
-def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
+def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened, snapshot):
     shown = opened(actions=LIVE)
     go_to(shown, 2)
     step = shown.session.snapshot.step
@@ -91,7 +87,8 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     shown.headline.show_step(replace(step, sentence=sentence, key_moment=KeyMoment(sentence, 2)))
     assert not shown.headline.key_moment.isVisible()  # it is the headline
     shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1)))
-    assert shown.headline.key_moment.text() == "Step 1: The total is 400"
+    assert numbers_in(shown.headline.key_moment.text()) == [1, 400]
+    assert shown.headline.key_moment.text() == snapshot
     assert shown.headline.height() == height
     assert shown.headline.lead.geometry() == lead_area
     shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1), is_end=True))
@@ -149,25 +146,29 @@ def test_no_menu_item_moves_when_the_run_changes(opened):
 
 
 @pytest.mark.slow
-def test_undo_and_redo_are_named_after_what_they_do(opened):
+def test_undo_and_redo_are_named_after_what_they_do(opened, snapshot):
     shown = opened()
     undo = shown.actions_table["undo"]
     redo = shown.actions_table["redo"]
     request(shown, "act", "crash", 1)
-    assert (undo.text(), redo.isEnabled()) == ("Undo crash device 1", False)
+    assert not redo.isEnabled()
+    assert undo.text() == snapshot(name="undo")
     press_with_control(shown, Key.Key_Z)
-    assert (undo.isEnabled(), redo.text()) == (False, "Redo crash device 1")
+    assert not undo.isEnabled()
+    assert redo.text() == snapshot(name="redo")
     press_with_control(shown, Key.Key_Y)
     assert shown.session.get_device(1).flags == ("crashed",)
 
 
 @pytest.mark.slow
-def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opened):
+def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opened, snapshot):
     shown = opened()
     crash = shown.actions_table["crash"]
-    assert (crash.isEnabled(), "Select a device first" in crash.toolTip()) == (False, True)
+    reason = shown.actions_table.get_refusal("crash")
+    assert (crash.isEnabled(), reason in crash.toolTip()) == (False, True)
     press_with_control(shown, Key.Key_K)
-    assert shown.banner.text.startswith("Select a device first")
+    assert reason in shown.banner.text
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -175,7 +176,7 @@ def test_a_key_is_not_refused_for_a_state_that_the_run_is_about_to_leave(opened)
     shown = opened()
     shown.session.request("act", "crash", 1)
     press_with_control(shown, Key.Key_Z)
-    assert shown.session.redo_text == "Redo crash device 1"
+    assert (shown.session.undo_text, numbers_in(shown.session.redo_text)) == ("", [1])
 
 
 @pytest.mark.slow
@@ -223,6 +224,10 @@ def quiz(opened):
     shown.files.may_close = lambda: True
 
 
+SPOILERS = ("gone", format_action_title("crash").lower())
+"""A word of the later caption, and the name of the later action."""
+
+
 def what_lies_ahead(shown):
     """Return all that the slider, the menus, History and the indicator say."""
     menu = shown.findChild(BookmarkMenu)
@@ -246,8 +251,9 @@ def what_lies_ahead(shown):
 def test_nothing_gives_away_the_answer(quiz, position):
     go_to(quiz, position)
     text = what_lies_ahead(quiz)
-    assert [word for word in ("gone", "crash", "run fails") if word in text] == []
-    assert f"Step 8: {HIDDEN_TEXT}" in text
+    assert [word for word in SPOILERS if word in text] == []
+    assert re.search(rf"8\W+{re.escape(HIDDEN_TEXT)}", text)
+    assert quiz.header.indicator.label.tone != "bad"
     assert quiz.footer.slider.failure is None
 
 
@@ -257,4 +263,5 @@ def test_later_marks_are_hidden_until_the_answer_is_shown(quiz):
     assert list(quiz.footer.slider.ticks) == [3]
     press(quiz, Key.Key_PageDown)
     assert list(quiz.footer.slider.ticks) == [3, 8]
-    assert all(word in what_lies_ahead(quiz) for word in ("gone", "crash", "run fails"))
+    assert all(word in what_lies_ahead(quiz) for word in SPOILERS)
+    assert quiz.header.indicator.label.tone == "bad"

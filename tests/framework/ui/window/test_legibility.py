@@ -7,6 +7,7 @@ from PyQt6.QtCore import QPoint, QRect, QSize
 from PyQt6.QtWidgets import QLabel, QPushButton
 
 from emulators.execution.course.catalog import current_course
+from emulators.ui.window.views.footer import _CONTINUE_LABEL
 from emulators.ui.window.widgets.containers import TextTabs
 from emulators.ui.window.widgets.fonts import MIN_LEGIBLE_SIZE
 from emulators.ui.window.widgets.text_block import TextRow
@@ -113,7 +114,7 @@ def test_the_footer_fits_with_its_longest_labels(opened, size, view):
     footer.remote_indicator.show()
     footer.buttons["why"].show()
     footer.buttons["clients"].is_primary = True
-    footer.buttons["clients"].setText("Continue live")
+    footer.buttons["clients"].setText(_CONTINUE_LABEL)
     resize(shown, size)
     assert footer.minimumSizeHint().width() <= size.width()
     footer.ask_until()

@@ -9,7 +9,7 @@ from emulators.views.visualization.network.lane_board import LaneBoardBuilder
 from emulators.views.visualization.network.lane_table import LaneTable
 from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.command_line import ROOT
-from tests.framework.ui.window.window_helpers import settled, started
+from tests.framework.ui.window.window_helpers import numbers_in, settled, started
 
 pytestmark = pytest.mark.usefixtures("app")
 
@@ -41,20 +41,22 @@ def test_the_pauses_of_given_code_have_no_ring():
 
 
 @pytest.mark.slow
-def test_links_that_a_person_cuts_make_the_headline_under_one_name():
+def test_links_that_a_person_cuts_make_the_headline_under_one_name(snapshot):
     with begun(18, "Election", 3, synchronous=False) as session:
         step = step_after(session, 2, "cut 0 1", "cut 0 2")
-        assert to_plain_text(step.sentence) == "A partition separates server 0 from servers 1 and 2"
+        assert numbers_in(to_plain_text(step.sentence)) == [0, 1, 2]
+        assert to_plain_text(step.sentence) == snapshot
 
 
 @pytest.mark.slow
-def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_path):
+def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_path, snapshot):
     file = tmp_path / "calm.py"
     file.write_text("def calm(devices):\n    return devices[2]._leader is None\n", encoding="utf-8")
     with begun(7, "Bully", 3, checks=(f"{file}:calm",)) as session:
         step = step_after(session, "live", "request 0 start", "timeout 1", 60)
         assert not step.is_end
-        assert step.failure.beyond.startswith("The checks of this exercise assume no")
+        assert step.failure.beyond
+        assert step.failure.beyond == snapshot
 
 
 def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():

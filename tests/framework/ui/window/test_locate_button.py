@@ -1,5 +1,7 @@
 """The button on a failed check that finds the faulty line."""
 
+from html import escape
+
 import pytest
 
 from emulators.execution.course.catalog import using_course
@@ -31,20 +33,24 @@ def desk(app, tmp_path, settings_text):
 
 
 @pytest.mark.slow
-def test_the_button_finds_the_line_can_be_stopped_and_changes_no_points(desk):
+def test_the_button_finds_the_line_can_be_stopped_and_changes_no_points(desk, snapshot):
     row = desk.page.locate_rows["three"]
     score = desk.work.score
     assert row.isVisible()
     assert not desk.page.locate_rows["two"].isVisible()
     row.find_button.click()
     row.stop_button.click()
-    assert row.text.text() == "No line was found: the search was stopped."
+    assert desk.page.locator.get_result(desk.work, "three").place is None
+    assert row.text.text() == snapshot(name="stopped")
     row.find_button.click()
     wait(lambda: not desk.page.locator.is_running)
-    assert "With one small change to line 12, and nothing else" in row.text.text()
+    result = desk.page.locator.get_result(desk.work, "three")
+    assert result.place.line == 12
+    assert escape(result.text) in row.text.text()
+    assert result.text == snapshot(name="found")
     assert desk.work.score == score
     save(desk, f"\n{WRONG}")
-    assert "line 12" not in row.text.text()
+    assert escape(result.text) not in row.text.text()
 
 
 @pytest.mark.slow

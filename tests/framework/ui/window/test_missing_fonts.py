@@ -54,5 +54,6 @@ def test_a_picture_warns_of_a_label_without_a_font(suffix, warns, tmp_path, monk
 def test_the_window_warns_of_a_label_without_a_font(opened, tmp_path):
     window = opened(PROGRAM)
     window.export(str(tmp_path / "run.png"))
-    wait(lambda: window.banner.text.startswith("Saved"))
+    wait(lambda: window.banner.text)
+    assert (tmp_path / "run.png").is_file()
     assert "U+30000" in window.banner.text

@@ -1,6 +1,7 @@
 """The network in the window: how it moves, and what can be done in it."""
 
 import math
+from html import escape
 
 import pytest
 from PyQt6.QtCore import QPoint, QPointF, Qt, QVariantAnimation
@@ -8,14 +9,16 @@ from PyQt6.QtGui import QContextMenuEvent
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
+from emulators.engine.events.wording import format_action_title
 from emulators.engine.scenarios.network import Network
 from emulators.views.visualization.description import NOBODY
 from tests.framework.ui.window.mouse_gestures import entries, splits
-from tests.framework.ui.window.pictures import compare, set_font
+from tests.framework.ui.window.pictures import SimilarPicture, photograph, set_font
 from tests.framework.ui.window.window_helpers import sending, settled, show_network
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
+LAST = None
 MANY = sending(
     *((n % 5, (3 * n + 1) % 5, f"{n}" * (1 + n % 9)) for n in range(60)), looks="leader 2"
 )
@@ -66,8 +69,11 @@ def message(shown, serial):
     return point(shown.network.em * part for part in spots(shown)[serial].box.center)
 
 
-def choose(shown, text, place=None, title=None):
-    """Choose an entry of the menu at a place, or of what the keyboard has chosen."""
+def choose(shown, kind, place=None, title=None):
+    """Choose an entry of the menu at a place, or of what the keyboard has chosen.
+
+    It is the entry for a kind of action, or the last one for `LAST`. Return its text.
+    """
     view = shown.network
     reason = QContextMenuEvent.Reason
     how = reason.Keyboard if place is None else reason.Mouse
@@ -75,9 +81,12 @@ def choose(shown, text, place=None, title=None):
     QApplication.sendEvent(view, QContextMenuEvent(how, place, view.mapToGlobal(place)))
     (menu,) = (child for child in view.findChildren(QMenu) if child.isVisible())
     assert title is None or menu.title() == title
-    next(action for action in menu.actions() if action.text().replace("&", "") == text).trigger()
+    items = {text.replace("&", ""): item for text, item in entries(menu).items()}
+    text = list(items)[-1] if kind is LAST else format_action_title(kind)
+    items[text].trigger()
     menu.close()
     settled(shown.session)
+    return text
 
 
 @pytest.mark.slow
@@ -101,36 +110,38 @@ def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
 
 
 @pytest.mark.slow
-def test_hovering_tells_everything(at):
+def test_hovering_tells_everything(at, snapshot):
     long = "<b>" + "x" * 100
     shown = at(3, sending((0, 2, long), (3, 2, long), looks="a < b"), 4)
     (waiting,) = shown.session.waiting
     text = shown.network.format_tooltip(QPointF(message(shown, waiting.serial)))
     assert "&lt;b&gt;" + "x" * 100 in text
-    assert "can be received now" in text
+    assert waiting.ready
+    assert escape(waiting.description) in text
+    assert waiting.description.replace(long, "TEXT") == snapshot
     assert "a &lt; b" in shown.network.format_tooltip(QPointF(device(shown, 0)))
     assert shown.network.format_tooltip(QPointF(1, 1)) == ""
 
 
 @pytest.mark.slow
-def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
+def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at, snapshot):
     shown = at(4, sending(*((n, (n + 2) % 4, "Hello") for n in range(4))), 4)
     session = shown.session
-    for text, kind in (("Hold back", "delay"), ("Lose", "lose")):
-        choose(shown, text, message(shown, 1))
+    for action, kind in (("hold", "delay"), ("drop", "lose")):
+        choose(shown, action, message(shown, 1))
         assert (session.events[-1].kind, session.events[-1].message) == (kind, 1)
     QTest.mouseClick(shown.network, LEFT, pos=message(shown, 3))
     settled(session)
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 3)
-    choose(shown, "Deliver next", message(shown, 2))
+    choose(shown, "pick", message(shown, 2))
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 2)
-    for text, kind in (("Crash", "crash"), ("Restart", "restart")):
-        choose(shown, text, device(shown, 3))
+    for kind in ("crash", "restart"):
+        choose(shown, kind, device(shown, 3))
         last = next(event for event in reversed(session.events) if event.kind != "lose")
         assert (last.kind, last.device) == (kind, 3)
-    choose(shown, "Stop only at its messages", device(shown, 3))
+    choose(shown, LAST, device(shown, 3))
     assert session.step_filter.device == 3
-    choose(shown, "Stop at all devices again", device(shown, 3))
+    assert choose(shown, LAST, device(shown, 3)) == snapshot
     assert session.step_filter.device == NOBODY
 
 
@@ -141,8 +152,8 @@ def test_a_partition_is_typed_and_a_menu_heals_it(at):
     dialog.setTextValue("partition 0 1 | 2")
     dialog.accept()
     settled(shown.session)
-    for text in ("Heal the network", "Pause", "Resume", "Isolate"):
-        choose(shown, text, device(shown, 2))
+    for kind in ("heal", "pause", "resume", "isolate"):
+        choose(shown, kind, device(shown, 2))
     kinds = [event.kind for event in shown.session.events[-5:]]
     assert kinds == ["partition", "heal", "pause", "resume", "partition"]
 
@@ -160,12 +171,12 @@ def test_the_keyboard_reaches_devices_and_messages(at):
     ):
         press(view, key)
         assert session.selected_device == wanted
-    choose(shown, "Pause", title="device 3")
+    choose(shown, "pause", title="device 3")
     for key, wanted in ((Key.Key_Down, 1), (Key.Key_Down, 2), (Key.Key_Up, 1)):
         press(view, key)
         assert session.selected_message == wanted
     assert "one" in view.accessibleDescription()
-    choose(shown, "Lose")
+    choose(shown, "drop")
     assert (session.events[-1].kind, session.events[-1].message) == ("lose", 1)
 
 
@@ -183,16 +194,16 @@ def test_a_device_can_be_dragged_elsewhere_and_back(at):
 
 
 @pytest.mark.slow
-def test_a_link_is_cut_and_restored_in_its_menu(at):
+def test_a_link_is_cut_and_restored_in_its_menu(at, snapshot):
     shown = at(1)
     middle = (device(shown, 3) + device(shown, 4)) / 2
     QTest.mouseClick(shown.network, LEFT, pos=middle)
     menu = QApplication.activePopupWidget()
-    assert (list(entries(menu)), splits(shown)) == (["Cut the link"], ())
+    assert (len(entries(menu)), splits(shown)) == (1, ())
     menu.close()
-    choose(shown, "Cut the link", middle)
+    assert choose(shown, LAST, middle) == snapshot(name="cut")
     assert splits(shown) == (((3,), (4,)),)
-    choose(shown, "Restore the link", middle)
+    assert choose(shown, LAST, middle) == snapshot(name="restore")
     assert splits(shown) == ()
 
 
@@ -250,7 +261,7 @@ def test_only_single_steps_are_seen_moving(at):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["light", "dark"])
-def test_it_looks_as_it_did(at, name, tmp_path):
+def test_it_looks_as_it_did(at, name, tmp_path, snapshot):
     shown = at(90)
     view = shown.network
     view.setParent(None)
@@ -259,4 +270,4 @@ def test_it_looks_as_it_did(at, name, tmp_path):
     shown.session.set_theme(name)
     shown.session.select(70)
     view.show()
-    compare(view, f"network-{name}", tmp_path)
+    assert photograph(view, tmp_path) == snapshot.use_extension(SimilarPicture)

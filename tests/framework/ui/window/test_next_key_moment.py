@@ -8,7 +8,15 @@ from emulators.engine.scenarios.actions import LIVE_FROM_START
 from emulators.execution.course.catalog import current_course
 from emulators.execution.runs.run import RunConfig
 from emulators.views.export.captioned_run import load_captioned_run
-from tests.framework.ui.window.window_helpers import SOLUTIONS, go_to, press, settled, wait, window
+from tests.framework.ui.window.window_helpers import (
+    SOLUTIONS,
+    Heard,
+    go_to,
+    press,
+    settled,
+    wait,
+    window,
+)
 
 Key = Qt.Key
 
@@ -19,32 +27,38 @@ def raft(app):
     config = RunConfig(18, "Replication", "stepping", 6, 1, SOLUTIONS, actions=(LIVE_FROM_START,))
     shown = window(config)
     press(shown, Key.Key_Period)
-    assert "wins term 1" in shown.headline.text
+    assert shown.session.snapshot.step.is_key_moment
     yield shown
     assert shown.session.close()
 
 
 @pytest.mark.slow
-def test_one_press_too_many_stays_at_the_last_key_moment(raft):
+def test_one_press_too_many_stays_at_the_last_key_moment(raft, snapshot):
+    election = raft.session.snapshot.position
     press(raft, Key.Key_Z)
-    assert raft.banner.text.startswith("No key moment")
-    assert "wins term 1" in raft.headline.text
+    assert raft.session.snapshot.position == election
+    assert raft.banner.text == snapshot(name="note")
+    assert raft.headline.text == snapshot(name="headline")
 
 
 @pytest.mark.slow
 def test_a_long_search_counts_its_steps_and_escape_stops_it(raft):
+    headline = raft.headline.text
+    counts = Heard(raft.session.looked_ahead)
     raft.session.request("run_until", "candidate")
-    wait(lambda: "steps … Escape cancels" in raft.footer.hint.text())
+    wait(lambda: any(f"{count:,}" in raft.footer.hint.text() for count in counts.values))
+    assert "Esc" in raft.footer.hint.text()
     press(raft, Key.Key_Escape)
     assert not raft.banner.text
-    assert "wins term 1" in raft.headline.text
+    assert raft.headline.text == headline
 
 
 @pytest.mark.slow
-def test_z_goes_from_the_last_key_moment_to_the_result(app):
+def test_z_goes_from_the_last_key_moment_to_the_result(app, snapshot):
     shown = window(RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS))
     press(shown, Key.Key_Z)
-    assert "becomes the leader" in shown.headline.text
+    assert shown.session.snapshot.step.is_key_moment
+    assert shown.headline.text == snapshot
     press(shown, Key.Key_Z)
     assert shown.session.snapshot.ended
     assert shown.session.close()

@@ -1,6 +1,6 @@
 """Properties of one's own in the window: each has a light, and a mistake never shows as right."""
 
-from tests.framework.ui.window.window_helpers import settled
+from tests.framework.ui.window.window_helpers import names_line, settled
 
 SOURCE = """
 def always(devices):
@@ -22,4 +22,5 @@ def test_each_property_of_a_file_has_a_light(opened, tmp_path):
     settled(shown.session)
     lights = shown.session.snapshot.lights[:3]
     assert [light.holds for light in lights] == [True, False, None]
-    assert "safety.py, line 9: ZeroDivisionError" in lights[2].text
+    assert names_line(lights[2].text, "safety.py", 9)
+    assert "ZeroDivisionError" in lights[2].text

@@ -10,6 +10,7 @@ from emulators.ui.window.views.menus import SpeedMenu
 from tests.framework.ui.window.mouse_gestures import choose, device, right_click
 from tests.framework.ui.window.window_helpers import (
     go_to,
+    numbers_in,
     press,
     sending,
     settled,
@@ -115,7 +116,7 @@ def test_play_goes_on_when_a_person_acts_on_a_run_that_waits(opened):
     session.run(0)
     wait(lambda: session.snapshot.is_waiting and session.is_running)
     waited = session.snapshot.position
-    choose(shown, 0, "Restart")
+    choose(shown, 0, "restart 0")
     wait(lambda: session.snapshot.position > waited and session.snapshot.is_waiting)
     assert session.is_running
 
@@ -138,7 +139,8 @@ def test_play_hurries_through_time_in_which_only_timers_run(opened):
 
 
 @pytest.mark.slow
-def test_a_speed_is_chosen_in_its_menu(opened):
+def test_a_speed_is_chosen_in_its_menu(opened, snapshot):
     shown = opened()
     shown.findChild(SpeedMenu).actions()[1].trigger()  # the first item is a separator
-    assert shown.session.playback.speed.description == "1 step per second"
+    assert numbers_in(shown.session.playback.speed.description) == [1]
+    assert shown.session.playback.speed.description == snapshot

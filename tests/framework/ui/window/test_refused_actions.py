@@ -6,6 +6,7 @@ from emulators.engine.scenarios.actions import Action
 from emulators.execution.runs.run import RunConfig
 from emulators.ui.window.model import run_controller
 from emulators.ui.window.views.context_menus import build_device_menu
+from emulators.views.visualization.device_menu import build_request_offer, format_request_name
 from tests.framework.ui.window.window_helpers import (
     SOLUTIONS,
     Heard,
@@ -35,14 +36,20 @@ def paxos(app):
 @pytest.mark.slow
 def test_a_request_that_would_be_refused_is_not_in_the_menu(paxos):
     menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
-    assert not any(action.text().startswith("Propose") for action in menu.actions())
+    (request,) = (view for view in paxos.session.snapshot.step.requests if view.device == 0)
+    titles = (build_request_offer(request, request.values).title, format_request_name(request))
+    assert not any(action.text().startswith(titles) for action in menu.actions())
 
 
 @pytest.mark.slow
-def test_a_menu_without_its_requests_says_why(paxos):
+def test_a_menu_without_its_requests_says_why(paxos, snapshot):
     go_to(paxos, 20)
     menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
-    assert "has already proposed" in " ".join(action.text() for action in menu.actions())
+    _heading, *notes = (
+        item.text() for item in menu.actions() if item.text() and not item.isEnabled()
+    )
+    assert notes
+    assert " ".join(notes) == snapshot
 
 
 @pytest.mark.slow
@@ -85,13 +92,14 @@ def test_why_is_disabled_until_there_is_something_to_ask_about(opened):
 
 
 @pytest.mark.slow
-def test_the_menu_bar_follows_the_selected_message(opened):
+def test_the_menu_bar_follows_the_selected_message(opened, snapshot):
     shown = opened()
     go_to(shown, 2)
     do(shown.session, "hold 1")
     shown.session.select_message(1)
-    assert shown.actions_table.get_refusal("duplicate") == "It is held back"
-    assert shown.actions_table.get_refusal("delay") == "It is held back"
+    reason = shown.actions_table.get_refusal("duplicate")
+    assert reason == snapshot
+    assert shown.actions_table.get_refusal("delay") == reason != ""
 
 
 @pytest.mark.slow

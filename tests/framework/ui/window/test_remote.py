@@ -18,7 +18,7 @@ from emulators.ui.window.presenter_remote import (
     PresenterRemote,
     find_unavailable_reason,
 )
-from tests.framework.ui.window.window_helpers import Heard, settled, wait
+from tests.framework.ui.window.window_helpers import Heard, numbers_in, settled, wait
 
 
 class Listener:
@@ -114,7 +114,7 @@ def refused():
     return str(error.value)
 
 
-def test_where_it_does_not_work_one_line_says_why(monkeypatch):
+def test_where_it_does_not_work_one_line_says_why(monkeypatch, snapshot):
     def fail(self):
         raise OSError("no\nkeyboard")
 
@@ -122,29 +122,33 @@ def test_where_it_does_not_work_one_line_says_why(monkeypatch):
     assert "Accessibility" in refused()
     assert InThisProcess.last.is_closed
     monkeypatch.setattr(Listener, "start", fail)
-    assert refused() == "the remote does not work here: no keyboard"
+    assert "no keyboard" in refused()
+    assert refused() == snapshot
     monkeypatch.delattr(sys.modules["pynput"], "keyboard")
     for name in ("pynput.keyboard", "pynput"):
         monkeypatch.setitem(sys.modules, name, None)
     assert "pip install pynput" in refused()
     monkeypatch.setattr(remote, "find_unavailable_reason", lambda: "there is no X display")
-    assert refused() == "the remote does not work here: there is no X display"
+    assert "there is no X display" in refused()
 
 
-def test_a_listener_that_is_ready_but_has_ended_is_refused_with_both_permissions(monkeypatch):
+def test_a_listener_that_is_ready_but_has_ended_is_refused_with_both_permissions(
+    monkeypatch, snapshot
+):
     monkeypatch.setattr(Listener, "start", lambda self: self.run())
-    assert "Input Monitoring and Accessibility" in refused()
+    assert all(setting in refused() for setting in ("Input Monitoring", "Accessibility"))
+    assert refused() == snapshot(name="macOS")
     monkeypatch.delattr(Listener, "IS_TRUSTED")
-    assert refused() == "the remote does not work here: the system passes on no keys"
+    assert refused() == snapshot(name="elsewhere")
 
 
-def test_a_remote_that_goes_deaf_later_turns_itself_off_and_says_so(begin):
+def test_a_remote_that_goes_deaf_later_turns_itself_off_and_says_so(begin, snapshot):
     session = begin()
     changed, failed = Heard(session.remote_changed), Heard(session.failed)
     session.set_remote(True)
     Listener.made[-1].run()
     wait(lambda: changed.values == [True, False])
-    assert failed.values[0].startswith("the remote has turned itself off: in System Settings")
+    assert failed.values[0] == snapshot
     assert InThisProcess.last.is_closed
 
 
@@ -161,7 +165,9 @@ NEVER_READY = PRESSING.replace("def wait(self): pass", "def wait(self): time.sle
 
 
 @pytest.mark.slow
-def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(monkeypatch, tmp_path):
+def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(
+    monkeypatch, tmp_path, snapshot
+):
     monkeypatch.setattr(remote, "WorkerProcess", WorkerProcess)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     (tmp_path / "pynput.py").write_text(PRESSING)
@@ -171,25 +177,27 @@ def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(monk
     assert heard.get() == "back"
     made.stop()
     (tmp_path / "pynput.py").write_text("import os; os._exit(7)")
-    assert refused() == "the remote does not work here: a process exited with status 7"
+    assert numbers_in(refused()) == [7]
     (tmp_path / "pynput.py").write_text(NEVER_READY)
-    assert refused().endswith("here: pynput cannot read the keys (no RECORD extension)")
+    problem = refused()
+    assert "no RECORD extension" in problem
+    assert problem == snapshot
 
 
 @pytest.mark.parametrize(
-    ("platform", "environment", "reason"),
+    ("platform", "environment", "obstacle"),
     [
-        ("linux", {}, "there is no X display"),
+        ("linux", {}, "X"),
         ("linux", {"DISPLAY": ":0"}, ""),
-        ("linux", {"DISPLAY": ":0", "WAYLAND_DISPLAY": "wayland-0"}, "on Wayland"),
-        ("linux", {"DISPLAY": ":0", "XDG_SESSION_TYPE": "wayland"}, "on Wayland"),
+        ("linux", {"DISPLAY": ":0", "WAYLAND_DISPLAY": "wayland-0"}, "Wayland"),
+        ("linux", {"DISPLAY": ":0", "XDG_SESSION_TYPE": "wayland"}, "Wayland"),
         ("win32", {}, ""),
         ("darwin", {}, ""),
     ],
 )
-def test_where_it_cannot_work(platform, environment, reason):
-    assert find_unavailable_reason(platform, environment).startswith(reason)
-    assert bool(find_unavailable_reason(platform, environment)) == bool(reason)
+def test_where_it_cannot_work(platform, environment, obstacle):
+    assert obstacle in find_unavailable_reason(platform, environment)
+    assert bool(find_unavailable_reason(platform, environment)) == bool(obstacle)
 
 
 def test_a_key_that_window_and_remote_both_hear_steps_once_while_it_is_listened_to(begin):

@@ -2,6 +2,7 @@
 
 from emulators.api.suites import Submission
 from emulators.execution.runs.config import RunConfig
+from emulators.support.base.outcomes import NOT_CHECKED
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.mutants import load_mutants
 from emulators.teaching.grading.verdicts.single_case import grade_case
@@ -25,13 +26,16 @@ def text_of(sentence):
     return "".join(part.text for part in sentence).lower()
 
 
-def test_the_reported_failure_leads_although_the_run_is_a_deadlock(app, tmp_path):
+def test_the_reported_failure_leads_although_the_run_is_a_deadlock(app, tmp_path, snapshot):
     mutant = next(other for other in load_mutants(1) if other.name == "news_are_not_passed_on")
     submission = Submission(1, mutant.write(tmp_path), out=tmp_path / "out")
     verdict = grade_case(mutant.select_cases(load_cases(1))[0], submission)
     step = open_recording(verdict, 1, tmp_path)
     assert text_of(step.failure.sentence) == verdict.happened
-    assert "the check “everybody learns everything” fails" in str(verdict.evidence.played)
+    assert step.failure.title == snapshot
+    labels = list_indicator_labels(step.lights, has_ended=True)
+    assert any(step.failure.title in label.text for label in labels)
+    assert all(label.text in str(verdict.evidence.played) for label in labels)
 
 
 def test_the_reported_failure_is_named_after_a_print_was_added(app, tmp_path):
@@ -39,7 +43,7 @@ def test_the_reported_failure_is_named_after_a_print_was_added(app, tmp_path):
     handed_in(tmp_path, says="self.index", then="print('here')")
     step = open_recording(verdict, 0, tmp_path)
     assert verdict.happened in text_of(step.sentence)
-    assert "not checked" in list_indicator_labels(step.lights, has_ended=True)[0].text
+    assert NOT_CHECKED in list_indicator_labels(step.lights, has_ended=True)[0].text
 
 
 def test_graded_run_changes_no_file_but_those_that_the_user_saves(begin, tmp_path, monkeypatch):

@@ -16,7 +16,11 @@ from emulators.ui.website import answer
 from emulators.ui.window.main_window import MainWindow
 from emulators.ui.window.model.session import Session
 from emulators.views.explanation.answer import Why
-from emulators.views.visualization.sentences import to_plain_text
+from emulators.views.visualization.sentences import (
+    collect_device_names,
+    format_event_row,
+    to_plain_text,
+)
 from tests.framework.command_line import ROOT, command, process, words_of
 from tests.framework.ui.website.page import data_of, story
 from tests.framework.ui.window.window_helpers import SOLUTIONS, Heard, wait
@@ -24,11 +28,6 @@ from tests.framework.ui.window.window_helpers import SOLUTIONS, Heard, wait
 pytestmark = pytest.mark.slow
 
 CASE = "a_late_message"
-FAILURE = "coordinator sends COMMIT, but bank 2 has not given it a vote"
-EVENTS = (
-    "Vote Yes from bank 1 to coordinator 0 is duplicated",
-    "Coordinator 0 receives Vote Yes from bank 1",
-)
 
 
 @pytest.fixture
@@ -58,7 +57,10 @@ def in_pytest(exercises):
 
 
 def in_window(exercises, recording):
-    """Return the headline at the failure with the why pane, and the sentences of the events."""
+    """Return the headline at the failure with the why pane, and the sentences of the events.
+
+    The last value has the sentences for the duplication of the vote, and for its receipt.
+    """
     config = RunConfig(19, "TwoPhaseCommit", "stepping", 3, exercises=exercises)
     session = Session(config, recording)
     problems = Heard(session.failed)
@@ -70,19 +72,24 @@ def in_window(exercises, recording):
     headline = to_plain_text(session.snapshot.step.failure.sentence)
     explanation = f"{headline} {window.why.steps.toPlainText()}"
     events = " ".join(window.spacetime.describe_event(row.row) for row in session.events)
+    votes = [row for row in session.events if (row.source, row.destination) == (1, 0)]
+    duplication = next(row for row in votes if row.kind == "duplicate")
+    receipt = next(row for row in votes if row.kind == "receive")
+    names = collect_device_names(session.snapshot.devices)
+    causes = [format_event_row(row, names) for row in (duplication, receipt)]
     window.close()
     assert session.close()
-    return explanation, events
+    return explanation, events, causes
 
 
 def on_site():
-    """Return the result of the case with its explanation, and the sentences of the events."""
+    """Return the failure of the case, its explanation, and the sentences of the events."""
     news = []
     answer(json.dumps({"kind": "check", "lecture": 19, "cases": [CASE]}), news.append)
     results = [item["result"] for item in map(json.loads, news) if item.get("name") == CASE]
     result = results[-1]
     why = Why.from_dict(data_of(result)["why"])
-    return " ".join([result["happened"], *why.text()]), " ".join(story(result).words)
+    return result["happened"], " ".join(why.text()), " ".join(story(result).words)
 
 
 def on_class_page(exercises):
@@ -93,25 +100,27 @@ def on_class_page(exercises):
     return html.unescape(re.sub("<.*?>", "", without_runs))
 
 
-def test_a_failing_run_has_the_same_sentences_everywhere(exercises, app):
+def test_a_failing_run_has_the_same_sentences_everywhere(exercises, app, snapshot):
     report = in_pytest(exercises)
-    (hint,) = re.findall(r"Step through it: (.*) --gui", report)
-    replay = words_of(hint)[2:]
+    (hint,) = re.findall(r"(--replay .*) --gui", report)
+    replay = words_of(hint)
     recording = ROOT / replay[replay.index("--replay") + 1]
 
-    window, events_in_window = in_window(exercises, recording)
-    site, events_on_site = on_site()
+    window, events_in_window, causes = in_window(exercises, recording)
+    happened, site, events_on_site = on_site()
+    assert [happened, *causes] == snapshot
+    failure = happened[1:].removesuffix(".")  # Some places begin it with a capital.
     reports = {
         "pytest": report,
         "terminal": command("--replay", recording, *replay[2:]).out,
         "window": window,
-        "site": site,
+        "site": f"{happened} {site}",
         "class page": on_class_page(exercises),
     }
     for place, text in reports.items():
         one_line = " ".join(text.split())
-        for sentence in (FAILURE, *EVENTS):
+        for sentence in (failure, *causes):
             assert sentence in one_line, place
-    for sentence in EVENTS:
+    for sentence in causes:
         assert sentence in events_in_window
         assert sentence in events_on_site

@@ -1,6 +1,7 @@
 """Everything a button does, without a window; what runs in which thread."""
 
 import gc
+import os
 import re
 import threading
 
@@ -16,6 +17,7 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     config,
+    numbers_in,
     sending,
     settled,
     wait,
@@ -86,7 +88,7 @@ def test_running_stops_when_it_is_told_to(session):
     assert not session.is_running
 
 
-def test_what_cannot_be_done_is_said_in_one_line(session):
+def test_what_cannot_be_done_is_said_in_one_line(session, snapshot):
     failed = Heard(session.failed)
     session.request("act", "drop", 99)
     session.request("run_until", "device[")
@@ -94,7 +96,8 @@ def test_what_cannot_be_done_is_said_in_one_line(session):
     session.request("open", "/nowhere/run.jsonl")
     settled(session)
     assert len(failed.values) == 4
-    assert "message 99 is not in transit" in failed.values
+    assert numbers_in(failed.values[0]) == [99]
+    assert failed.values[0] == snapshot
     assert all("\n" not in text and "Traceback" not in text for text in failed.values)
 
 
@@ -130,7 +133,7 @@ def impatient(monkeypatch):
         (
             "def print_result",
             "def appearance(self): Endless().__repr__()\n    def print_result",
-            "ran too long",
+            "appearance",
         ),
         ("self.leader = None", "self.leader = Endless(4711)", "4711"),
     ],
@@ -163,7 +166,8 @@ def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_t
     before = threading.active_count()
     session.step()
     settled(session)
-    assert re.match(r"(?s)Device 0 .*exercise1\.py, line", session.snapshot.failures[0])
+    assert numbers_in(session.snapshot.failures[0])[0] == 0  # the device
+    assert re.search(r"exercise1\.py\D+\d", session.snapshot.failures[0])
     session.request("restart")
     session.step()
     wait(session.find_current_line)
@@ -174,20 +178,21 @@ def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_t
 @pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
-    ("source", "said"),
+    ("source", "facts"),
     [
-        ("while True: pass\nclass Talker: pass", "exercise1.py, line 1"),
-        ("class Talker(", "exercise1.py, line 1"),
+        ("while True: pass\nclass Talker: pass", r"exercise1\.py\D+1\b"),
+        ("class Talker(", r"exercise1\.py\D+1\b"),
         ("1 / 0\nclass Talker: pass", "ZeroDivisionError"),
-        ("Talker = 3", "is not a device"),
+        ("Talker = 3", "Talker"),
     ],
+    ids=["endless", "syntax", "exception", "no class"],
 )
-def test_a_file_that_cannot_be_loaded_is_said_and_mending_it_helps(app, tmp_path, source, said):
+def test_a_file_that_cannot_be_loaded_is_said_and_mending_it_helps(app, tmp_path, source, facts):
     session = Session(config(tmp_path, source))
     failed = Heard(session.failed)
     session.start()
     settled(session)
-    assert said in failed.values[0]
+    assert re.search(facts, failed.values[0])
     assert session.snapshot is None
     config(tmp_path)
     session.request("restart")
@@ -256,7 +261,9 @@ def test_python_collects_again_when_the_last_run_has_ended(begin):
         get_garbage_collector().hold()
 
 
-def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that(app, tmp_path):
+def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that(
+    app, tmp_path, snapshot
+):
     recording = tmp_path / "run.jsonl"
     recorded_config, stepper = in_steps(config(tmp_path))
     stepper.go_to(4)
@@ -271,4 +278,4 @@ def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that
     session.close()
     assert missing.values == [str(recording)]
     (problem,) = problems.values
-    assert "is not a run of" in problem
+    assert problem.replace(f"{tmp_path}{os.sep}", "") == snapshot

@@ -17,8 +17,14 @@ from emulators.engine.events.causality import (
 )
 from emulators.engine.scenarios.network import Network
 from emulators.execution.runs.run import prepared
-from tests.framework.ui.window.pictures import compare, set_font
-from tests.framework.ui.window.window_helpers import TALK, sending, settled, show_network
+from tests.framework.ui.window.pictures import SimilarPicture, photograph, set_font
+from tests.framework.ui.window.window_helpers import (
+    TALK,
+    numbers_in,
+    sending,
+    settled,
+    show_network,
+)
 from tests.framework.views.visualization.diagram_defects import defects
 from tests.framework.views.visualization.diagrams import DISTANT, build_relation_lookup
 
@@ -306,17 +312,19 @@ def test_a_double_click_goes_to_the_event(at):
 
 
 @pytest.mark.slow
-def test_hovering_and_clocks_tell_more_of_an_event(at):
+def test_hovering_and_clocks_tell_more_of_an_event(at, snapshot):
     shown = at(2, sending((0, 1, "x" * 200)), 2)
     view = shown.spacetime
     tip = view.format_tooltip(QPointF(place_of(shown, 1)))
     assert "x" * 200 in tip
-    assert "Lamport clock 1" in tip
+    clock = view.describe_event(1).splitlines()[-1]
+    assert (clock in tip, numbers_in(clock)) == (True, [1])
+    assert clock == snapshot
     assert view.format_tooltip(QPointF(700, 2)) == ""
     for kind, clocks in (("none", []), ("lamport", ["1", "2"]), ("vector", ["1·0", "1·1"])):
         view.show_clocks(kind)
         assert [text for text in labels(shown) if text[0].isdigit()][::-1] == clocks
-    with pytest.raises(ValueError, match="there are no 'physical' clocks"):
+    with pytest.raises(ValueError, match="physical"):
         view.show_clocks("physical")
 
 
@@ -363,7 +371,7 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["light", "dark"])
-def test_it_looks_as_it_did(at, name, tmp_path):
+def test_it_looks_as_it_did(at, name, tmp_path, snapshot):
     shown = at(90)
     view = shown.spacetime
     view.setParent(None)
@@ -373,4 +381,4 @@ def test_it_looks_as_it_did(at, name, tmp_path):
     shown.session.select(70)
     view.show_clocks("lamport")
     view.show()
-    compare(view, f"spacetime-{name}", tmp_path)
+    assert photograph(view, tmp_path) == snapshot.use_extension(SimilarPicture)

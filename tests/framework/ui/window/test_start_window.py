@@ -14,6 +14,7 @@ from PyQt6.QtWidgets import QApplication, QTabBar
 from emulators.execution.course.catalog import current_course, using_course
 from emulators.execution.runs.config import RunConfig
 from emulators.support.base.errors import UsageError
+from emulators.support.base.outcomes import FINISHED
 from emulators.ui.checklists.job import Explanation
 from emulators.ui.window.app import play_story, run_start_window, run_stepping
 from emulators.ui.window.main_window import MainWindow
@@ -24,7 +25,14 @@ from emulators.ui.window.widgets.user_settings import open_settings
 from emulators.views.explanation.answer import Why, WhyStep
 from emulators.views.export.captioned_run import load_captioned_run
 from tests.framework.command_line import ROOT, command, course_on_paper
-from tests.framework.ui.window.window_helpers import TALK, config, settled, wait
+from tests.framework.ui.window.window_helpers import (
+    TALK,
+    config,
+    counts_messages,
+    numbers_in,
+    settled,
+    wait,
+)
 
 
 @pytest.fixture
@@ -47,19 +55,20 @@ def own(start, tmp_path):
 @pytest.mark.slow
 def test_lectures_have_titles_and_their_algorithms(start):
     titles = [start.lectures.item(row).text() for row in range(start.lectures.count())]
-    assert "Mutual exclusion and election" in titles[4]
+    assert current_course()[4].title in titles[4]
     start.lectures.setCurrentRow(4)
     names = [start.algorithm.itemText(row) for row in range(start.algorithm.count())]
     assert {"TokenRing", "SuzukiKasami", "Maekawa"} <= set(names)
 
 
 @pytest.mark.slow
-def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
+def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path, snapshot):
     with using_course(course_on_paper(tmp_path)):
         start = StartWindow()
         start.show()
         start.lectures.setCurrentRow(start.lectures.count() - 1)
-        assert "Lecture 42 has no exercise here" in start.banner.text
+        assert 42 in numbers_in(start.banner.text)
+        assert start.banner.text == snapshot
         assert not start.start_button.isEnabled()
         assert not start.watch_button.isVisible()
         start.close()
@@ -92,10 +101,11 @@ def test_the_choice_becomes_a_command_line_and_is_remembered(own, tmp_path):
 
 
 @pytest.mark.slow
-def test_a_wrong_seed_or_algorithm_is_said(own):
+def test_a_wrong_seed_or_algorithm_is_said(own, snapshot):
     own.seed.setText("often")
     assert own.start() is None
-    assert "'often' is not a valid seed" in own.banner.text
+    assert "often" in own.banner.text
+    assert own.banner.text == snapshot
     own.form.seed_button.click()
     assert own.build_config().seed is not None
     own.algorithm.addItem("Nothing")
@@ -112,18 +122,21 @@ def test_runs_show_what_they_print_and_how_they_end(own):
     for view in views:
         wait(lambda view=view: view.status is not None, view.ended)
         assert "device 0 is done" in view.output.toPlainText()
-        assert "of 15 messages received" in view.output.toPlainText()
-        assert (view.status, view.verdict.text[:8], view.tone) == (0, "Finished", "open")
+        assert counts_messages(view.output.toPlainText(), sent=15)
+        assert (view.status, view.tone) == (0, "open")
+        assert view.verdict.text.startswith(FINISHED)
     assert all(re.fullmatch(r"Talker async [\d:]{8} ○", own.tabs.tabText(row)) for row in range(2))
     own.tabs.tabBar().tabButton(0, QTabBar.ButtonPosition.RightSide).click()
     assert own.tabs.count() == 1
 
 
-def test_a_card_has_the_slip_and_the_hint_above_its_steps(start):
+def test_a_card_has_the_slip_and_the_hint_above_its_steps(start, snapshot):
     explanation = Explanation(why=Why("A slip.", steps=(WhyStep("It begins."),)))
     card = ResultCard(start.theme)
     card.show_content(CardContent("Case", hint="count", explanation=explanation), start.theme)
-    assert card.body.toPlainText().startswith("A slip.\nHint: Count.\n1. ")
+    slip, hint, step = card.body.toPlainText().splitlines()
+    assert (slip, "Count." in hint, step[:3]) == ("A slip.", True, "1. ")
+    assert hint == snapshot
 
 
 @pytest.mark.slow
@@ -157,19 +170,15 @@ def finish(shown):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("edit", "status", "stream", "says"),
-    [
-        ("self.heard += 1", 0, "out", "of 15 messages received"),
-        ("1 / 0", 1, "err", "ZeroDivisionError"),
-    ],
-)
-def test_stepping_prints_results_and_returns_the_status(
-    app, tmp_path, capsys, edit, status, stream, says
-):
+@pytest.mark.parametrize(("edit", "status"), [("self.heard += 1", 0), ("1 / 0", 1)])
+def test_stepping_prints_results_and_returns_the_status(app, tmp_path, capsys, edit, status):
     when_shown(app, MainWindow, finish)
     assert run_stepping(config(tmp_path, TALK.replace("self.heard += 1", edit))) == status
-    assert says in getattr(capsys.readouterr(), stream)
+    printed = capsys.readouterr()
+    if status == 0:
+        assert counts_messages(printed.out, sent=15)
+    else:
+        assert "ZeroDivisionError" in printed.err
 
 
 @pytest.mark.slow
@@ -207,7 +216,9 @@ def test_stepping_has_status_1_after_a_violation_but_not_for_a_template(
 
 
 @pytest.mark.slow
-def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, capfd, monkeypatch):
+def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(
+    app, tmp_path, capfd, monkeypatch, snapshot
+):
     said = []
 
     def trouble(shown):
@@ -217,8 +228,9 @@ def test_a_fault_of_the_window_is_told_in_it_and_the_run_goes_on(app, tmp_path, 
 
     when_shown(app, MainWindow, trouble)
     assert run_stepping(config(tmp_path)) == 0
-    assert "bug in the window, not in the exercise: ZeroDivisionError" in said[0]
-    assert "of 15 messages received" in capfd.readouterr().out
+    assert "ZeroDivisionError" in said[0]
+    assert said[0] == snapshot
+    assert counts_messages(capfd.readouterr().out, sent=15)
 
 
 @pytest.mark.slow
@@ -375,7 +387,7 @@ def test_the_task_tabs_are_in_the_order_of_their_numbers(start):
 def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
     card = ResultCard(start.theme)
     card.show_content(CardContent("Title", hint="Call `run` if <b> is set."), start.theme)
-    assert card.body.toPlainText() == "Hint: Call run if <b> is set."
+    assert card.body.toPlainText().endswith("Call run if <b> is set.")
 
 
 @pytest.mark.slow

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from PyQt6.QtCore import Qt
 
 from emulators.execution.course.catalog import current_course
+from emulators.ui.window.model.story_player import StoryPlayer
 from emulators.views.export.captioned_run import load_captioned_run
 from emulators.views.export.saved_run import load_story
 from emulators.views.visualization.story import Caption
@@ -12,6 +13,7 @@ from tests.framework.ui.window.window_helpers import (
     Heard,
     config,
     go_to,
+    numbers_in,
     press,
     settled,
     wait,
@@ -35,11 +37,19 @@ def told(shown, key):
     return shown.session.snapshot.position, shown.headline.caption
 
 
-def test_space_goes_from_caption_to_caption_and_tells_an_answer_after_its_question(shown):
+def is_answered_at(shown, key, step):
+    """Press a key, and return whether the window then shows the answer at a step."""
+    position, caption = told(shown, key)
+    return position == step and "Device 1." in caption
+
+
+def test_space_goes_from_caption_to_caption_and_tells_an_answer_after_its_question(shown, snapshot):
     assert told(shown, Key.Key_Space) == (2, "It <b>begins</b>.")
     position, question = told(shown, Key.Key_Space)
     assert (position, "Who is next?" in question, "Device 1" in question) == (5, True, False)
-    assert told(shown, Key.Key_Space) == (5, "Answer: Device 1.")
+    position, answer = told(shown, Key.Key_Space)
+    assert (position, "Device 1." in answer) == (5, True)
+    assert (question, answer) == snapshot
     assert told(shown, Key.Key_B) == (5, question)
     assert told(shown, Key.Key_Comma)[0] == 4
     assert len(shown.session.events) == shown.session.snapshot.step.rows
@@ -53,14 +63,16 @@ def test_running_stops_at_a_caption(shown):
     assert (shown.session.snapshot.position, shown.session.is_running) == (2, False)
 
 
-def test_all_that_is_offered_needs_no_program(shown):
+def test_all_that_is_offered_needs_no_program(shown, monkeypatch):
+    refused = []
+    monkeypatch.setattr(StoryPlayer, "_refuse", lambda *arguments: refused.append(arguments))
     assert not shown.inspector.isVisible()
     shown.session.select_device(0)
     for entry, action in shown.actions_table:
         if action.isVisible() and entry.id not in ("close", "picture") and "theme" not in entry.id:
             action.trigger()
             settled(shown.session)
-            assert "recorded" not in shown.banner.text, entry.id
+            assert refused == [], entry.id
 
 
 def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
@@ -71,7 +83,7 @@ def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
 
 def test_the_end_of_a_run_is_not_counted_as_a_step(shown):
     steps = sum(step.event >= 0 for step in shown.session.story.steps)
-    assert shown.footer.label.text() == f"step 0 of {steps}"
+    assert numbers_in(shown.footer.label.text()) == [0, steps]
 
 
 def list_stops_of_next_message(shown):
@@ -108,7 +120,7 @@ def test_next_change_goes_past_no_question(shown):
         if "Who is next?" in told(shown, Key.Key_C)[1]:
             break
     assert shown.session.snapshot.position == 5
-    assert told(shown, Key.Key_C) == (5, "Answer: Device 1.")
+    assert is_answered_at(shown, Key.Key_C, 5)
 
 
 def test_next_change_does_not_go_back_from_the_answer_of_the_last_step():
@@ -117,6 +129,6 @@ def test_next_change_does_not_go_back_from_the_answer_of_the_last_step():
     captions = (Caption(last_step, "Who was last?", "Device 1."), Caption(last_step, "The end."))
     shown = window(replace(story, captions=captions))
     told(shown, Key.Key_Space)
-    assert told(shown, Key.Key_Space) == (last_step, "Answer: Device 1.")
-    assert told(shown, Key.Key_C) == (last_step, "Answer: Device 1.")
+    assert is_answered_at(shown, Key.Key_Space, last_step)
+    assert is_answered_at(shown, Key.Key_C, last_step)
     assert shown.session.close()

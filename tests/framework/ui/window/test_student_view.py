@@ -106,7 +106,7 @@ def save(shown, source):
     draft = file.with_suffix(".tmp")
     draft.write_text(source, encoding="utf-8")
     draft.replace(file)
-    wait(lambda: shown.changed_file.text == "File changed: run again")
+    wait(lambda: shown.changed_file.text)
 
 
 @pytest.mark.slow
@@ -127,13 +127,15 @@ def test_saving_offers_to_run_again_and_until_then_the_old_code_is_shown(opened,
 @pytest.mark.parametrize("mistake", ["def (", "1 / 0", "import no_such_module"])
 def test_the_old_run_goes_on_if_the_saved_file_cannot_be_loaded(opened, mistake):
     shown = opened()
+    go_to(shown, 2)
+    headline = shown.headline.text
     go_to(shown, 3)
     save(shown, TALK + mistake)
     QTest.keyClick(shown, Key.Key_R, Qt.KeyboardModifier.ControlModifier)
     settled(shown.session)
     assert "exercise1.py" in shown.banner.text
     press(shown, Key.Key_B)
-    assert shown.headline.text == "Device 1 sends Hello(text=0) to device 2"
+    assert shown.headline.text == headline
     assert len(shown.session.snapshot.branches) == 1
     shown.changed_file.hide()
     save(shown, TALK + "corrected = True")
@@ -152,7 +154,8 @@ def test_the_line_of_a_todo_is_highlighted_wherever_the_headline_names_it(app):
     lines = []
     while not shown.session.snapshot.ended:
         press(shown, Key.Key_Space)
-        if "ot implemented yet" in shown.headline.text:
+        todos = [row.text for row in shown.session.events if row.kind == "todo"]
+        if any(todo in shown.headline.text for todo in todos):
             lines += [code.document().findBlockByNumber(row).text() for row in code.marked]
     assert len(lines) == 2
     assert all("todo(" in line for line in lines)

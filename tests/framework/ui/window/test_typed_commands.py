@@ -70,23 +70,24 @@ def test_bookmarks_are_typed(begin):
 
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
-    ("line", "problem"),
+    "line",
     [
-        ("goto", "goto needs an argument, as in: goto 12"),
-        ("goto -1", "goto takes a number, as in: goto 12"),
-        ("back 2", "back takes no argument"),
-        ("gotoo 2", "did you mean goto?"),
-        ("state 3", "there is no device 3"),
-        ("only Helo", "Hello"),
-        ("pick", "no message is in transit"),
-        ("pick 1 0", "there is no message 0 to device 1; none is in transit"),
-        ("pick 3 0", "there is no device 3"),
-        ("answer Nobody", "step 0 has no bookmark"),
+        "goto",
+        "goto -1",
+        "back 2",
+        "gotoo 2",
+        "state 3",
+        "only Helo",
+        "pick",
+        "pick 1 0",
+        "pick 3 0",
+        "answer Nobody",
     ],
 )
-def test_a_mistake_gets_one_line(begin, line, problem):
+def test_a_mistake_gets_one_line(begin, line, snapshot):
     (said,) = typed(begin(), line)
-    assert problem in said
+    assert "\n" not in said
+    assert said == snapshot
 
 
 def test_until_stops_at_a_step_that_has_an_action(begin):

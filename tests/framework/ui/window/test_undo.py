@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.framework.ui.window.window_helpers import Heard, settled
+from tests.framework.ui.window.window_helpers import Heard, numbers_in, settled, without_durations
 
 
 def do(session, name, *arguments):
@@ -18,7 +18,7 @@ def state_of(session):
     """Return all that Undo and Redo have to restore."""
     snapshot = session.snapshot
     events = [(row.kind, row.device, row.message) for row in session.events]
-    output = snapshot.output.partition("Statistics")[0]  # those have the real time of the run
+    output = without_durations(snapshot.output)
     return snapshot.position, snapshot.seed, events, snapshot.captions, output
 
 
@@ -54,18 +54,17 @@ def test_everything_is_undone_in_order_and_redone_exactly(begin):
     assert session.redo_text == ""
 
 
-def test_undo_after_a_bookmark_leaves_the_action_before_it(begin):
+def test_undo_after_a_bookmark_leaves_the_action_before_it(begin, snapshot):
     session = begin()
     for line in ("isolate 1", "heal"):
         do(session, "act_as_typed", line)
+    undo_heal = session.undo_text
     do(session, "go_to", 5)
     bookmark(session, "Healed")
     do(session, "undo")
     assert (session.snapshot.position, session.snapshot.captions) == (5, ())
-    assert (session.undo_text, session.redo_text) == (
-        "Undo heal the network",
-        "Redo bookmark at step 5",
-    )
+    assert session.undo_text == undo_heal
+    assert (session.undo_text, session.redo_text) == snapshot
 
 
 @pytest.mark.slow
@@ -89,15 +88,17 @@ def test_a_new_edit_clears_redo(begin, edit):
     edit(session)
     problems = Heard(session.failed)
     do(session, "redo")
-    assert (session.redo_text, problems.values) == ("", ["there is nothing to redo"])
+    assert (session.redo_text, len(problems.values)) == ("", 1)
 
 
 def test_a_refused_action_keeps_redo(begin):
     session = begin()
     do(session, "act", "crash", 2)
     do(session, "undo")
+    redo_crash = session.redo_text
     do(session, "act_as_typed", "heal")
-    assert (session.undo_text, session.redo_text) == ("", "Redo crash device 2")
+    assert (session.undo_text, session.redo_text) == ("", redo_crash)
+    assert numbers_in(redo_crash) == [2]
 
 
 @pytest.mark.slow
@@ -105,8 +106,10 @@ def test_a_run_that_is_saved_after_undo_and_redo_opens_as_it_was(begin, tmp_path
     session = begin()
     path = str(tmp_path / "run.jsonl")
     do(session, "go_to", 4)
+    undo_texts = []
     for edit in (*EDITS[:2], EDITS[6]):
         edit(session)
+        undo_texts.append(session.undo_text)
     for name in ("undo", "undo", "undo", "redo", "redo"):
         do(session, name)
     saved = state_of(session)
@@ -114,4 +117,4 @@ def test_a_run_that_is_saved_after_undo_and_redo_opens_as_it_was(begin, tmp_path
     do(session, "open", path)
     do(session, "go_to", 4)
     assert state_of(session) == saved
-    assert (session.undo_text, session.redo_text) == ("Undo isolate device 1", "")
+    assert (session.undo_text, session.redo_text) == (undo_texts[0], "")

@@ -2,6 +2,7 @@
 
 import re
 import sys
+from difflib import SequenceMatcher
 
 import pytest
 
@@ -10,7 +11,17 @@ from emulators.execution.runs.run import EXERCISES, RunConfig
 from emulators.views.visualization.block_tree import Block, assign_rows
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command
-from tests.framework.ui.window.window_helpers import TALK, Heard, config, settled, started
+from tests.framework.ui.window.window_helpers import (
+    TALK,
+    Heard,
+    config,
+    counts_messages,
+    names_line,
+    numbers_in,
+    settled,
+    started,
+    without_durations,
+)
 
 
 def state(device):
@@ -86,13 +97,13 @@ def test_a_step_is_one_message_and_names_what_it_changed(begin):
 
 def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
     def lines():
-        return [line for line in shown.snapshot.output.splitlines() if "took" not in line]
+        return without_durations(shown.snapshot.output).splitlines()
 
     shown.do("finish")
     everything = lines()
     assert sum("is done" in line for line in everything) == 3
     assert "heard 4" in everything
-    assert any("of 15 messages received" in line for line in everything)
+    assert counts_messages(shown.snapshot.output, sent=15)
     shown.do("back")
     assert "heard" not in shown.snapshot.output
     shown.do("go_to", 3)
@@ -101,25 +112,27 @@ def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
     assert lines() == everything
 
 
-def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown):
+def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown, snapshot):
     shown.session.request("add_breakpoint", "round 3")
     shown.do("run", 0)
-    assert shown.snapshot.step.detail == "round 3"
-    assert shown.noted.values == ["Breakpoint: round 3"]
+    assert numbers_in(shown.snapshot.step.detail) == [3]
+    assert shown.noted.values == snapshot
     shown.do("run", 0)
     assert shown.snapshot.ended
 
 
 @pytest.mark.slow
-def test_running_until_a_device_is_in_a_state(shown):
+def test_running_until_a_device_is_in_a_state(shown, snapshot):
     shown.do("run_until", "device[2].leader == 1")
     assert state(shown.snapshot.devices[2])["leader"] == "1"
     shown.do("run_until", "device[2].leader == 1")
-    assert shown.noted.values[-1] == "`device[2].leader == 1` is already true"
+    assert shown.noted.values[-1] == snapshot(name="already true")
     shown.do("run_until", "device[2].leeder == 1")
-    assert "did you mean leader" in shown.failed.values[-1]
+    assert "leader" in shown.failed.values[-1]
+    assert shown.failed.values[-1] == snapshot(name="misspelled")
     shown.do("run_until", "device[2].leader == 7")
-    assert shown.noted.values[-1] == "the run is over; `device[2].leader == 7` never became true"
+    assert shown.snapshot.ended
+    assert shown.noted.values[-1] == snapshot(name="never true")
 
 
 @pytest.mark.slow
@@ -138,7 +151,7 @@ def test_going_back_is_exact_though_the_file_was_broken_until_a_restart(shown, t
     assert shown.events == before
     shown.do("restart", False)
     shown.do("step")
-    assert ["exercise1.py, line 1" in told for told in shown.failed.values] == [True]
+    assert [names_line(told, "exercise1.py", 1) for told in shown.failed.values] == [True]
     assert shown.events[:-1] == before  # The old run has gone on.
     config(tmp_path, TALK.replace("range(5)", "range(1)"))
     shown.do("step")
@@ -167,7 +180,7 @@ class Bad(int):
     devices = shown.snapshot.devices
     assert state(devices[0])["leader"] == "0"
     assert (devices[1].text, devices[1].color, devices[1].shape) == ("11", "red", "square")
-    assert devices[2].text == "appearance(): none"
+    assert re.search(r"appearance.*none", devices[2].text)
 
 
 def test_the_docstring_of_appearance_explains_the_text_beside_a_device(begin):
@@ -207,12 +220,13 @@ def test_what_a_run_prints_is_kept_and_what_others_print_meanwhile_is_passed_on(
 
 
 @pytest.mark.slow
-def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk):
+def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk, snapshot):
     shown = walk(RunConfig(4, "Centralised", "stepping", 3, seed=1))
     shown.do("run_until", "kind == 'receive' and receiver != 0")
     step = shown.snapshot.step
-    headline = f"Requester {step.actor} receives GRANT and enters the critical section"
-    assert words(step.sentence) == headline
+    assert "inside" in step.devices[step.actor].flags
+    assert numbers_in(words(step.sentence)) == [step.actor]
+    assert words(step.sentence) == snapshot
     assert changed(step.devices[step.actor]) == {"granted": "False"}
 
 
@@ -234,17 +248,19 @@ class Talker(Device):
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("old", "new"),
     [
-        *(("1", "2", "rn: 1 → 2"), ("State.WANTED", "State.HELD", "rn: WANTED → HELD")),
-        *(("[1, 2, 3, 4, 5]", "[1, 9, 3, 4, 5]", "rn[1]: 2 → 9"), ("[]", "[4]", "rn: 4 added")),
-        ("['first one']", "['first one', 'second']", "rn: 'second' added"),
+        pytest.param("1", "2", id="number"),
+        pytest.param("State.WANTED", "State.HELD", id="enum"),
+        pytest.param("[1, 2, 3, 4, 5]", "[1, 9, 3, 4, 5]", id="item"),
+        pytest.param("[]", "[4]", id="first item"),
+        pytest.param("['first one']", "['first one', 'second']", id="further item"),
     ],
 )
-def test_a_change_is_said_in_short(begin, old, new, said):
+def test_a_change_is_said_in_short(begin, old, new, snapshot):
     shown = begin(CHANGING.replace("OLD", old).replace("NEW", new), devices=2)
     shown.do("step", times=3)
-    assert said in shown.snapshot.devices[0].changes
+    assert shown.snapshot.devices[0].changes == snapshot
 
 
 def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
@@ -295,10 +311,9 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     assert not shown.snapshot.lights[0].holds
     shown.do("avoid_violation")
     ((left_title, right_title, left, right),) = compared.values
-    assert shown.noted.values[-1].startswith("This does not happen if device")
-    assert [f"Branch {branch.number}" for branch in shown.snapshot.branches] == [
-        left_title,
-        right_title,
+    assert shown.noted.values
+    assert numbers_in(f"{left_title} {right_title}") == [
+        branch.number for branch in shown.snapshot.branches
     ]
     assert left != right
 
@@ -312,52 +327,51 @@ def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(wa
     shown.do("open", str(tmp_path / "run"))
     shown.do("avoid_violation")
     ((_, _, left, right),) = compared.values
-    assert (
-        shown.noted.values[-1].removesuffix(": see the lower diagram").split("happen")[1] in printed
-    )
+    note = shown.noted.values[-1]
+    match = SequenceMatcher(None, note, printed, autojunk=False).find_longest_match()
+    assert numbers_in(note[match.a : match.a + match.size]) == numbers_in(note) != []
+    assert match.size > len(note) / 2
     assert [any(row.kind == "enter" for row in rows) for rows in (left, right)] == [False, True]
 
 
 @pytest.fixture
 def told(walk):
     def told(algorithm, steps, seed=5, **options):
-        """Return the headlines that give a reason, without their device, by step."""
+        """Return the headlines by step."""
         shown = walk(RunConfig(4, algorithm, "stepping", 3, seed=seed, **options))
         found = {}
         for step in range(1, steps + 1):
             shown.do("step")
-            headline = words(shown.snapshot.step.sentence)
-            with_reason = re.fullmatch(r"Device \d (.*(: [a-z]|, so it ).*)", headline)
-            found[step] = with_reason[1] if with_reason else ""
+            found[step] = words(shown.snapshot.step.sentence)
         return found
 
     return told
 
 
-def test_an_answer_is_told_with_its_reason(told):
+def test_an_answer_is_told_with_its_reason(told, snapshot):
     found = told("RicartAgrawala", 9, seed=2)
-    assert found[7] == "sends GRANT, stamp 1 to device 0: same stamp, so 0 goes first"
-    assert found[9] == "has not asked to enter, so it sends GRANT, stamp 1 to device 0"
-    assert not any(found[step] for step in range(1, 5))  # nobody has got anything yet
+    assert [found[7], found[9]] == snapshot(name="answers")
+    # Nobody has got anything yet, so these have no reason.
+    assert [found[step] for step in range(1, 5)] == snapshot(name="requests")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("algorithm", "step", "text"),
+    ("algorithm", "step"),
     [
-        ("RicartAgrawala", 23, "defers REQUEST, stamp 2 from device 0: its own request is older"),
-        ("RicartAgrawala", 24, "receives GRANT, stamp 1 and waits: it has only 1 of 2 grants"),
-        ("SuzukiKasami", 3, "does not answer REQUEST, stamp 1: it has no token"),
-        ("Maekawa", 9, "defers REQUEST from device 0: it has already voted"),
-        ("TokenRing", 2, "enters: it holds the token that goes around the ring"),
-        ("Pinger", 4, ""),
+        ("RicartAgrawala", 23),
+        ("RicartAgrawala", 24),
+        ("SuzukiKasami", 3),
+        ("Maekawa", 9),
+        ("TokenRing", 2),
+        ("Pinger", 4),  # has no reason
     ],
 )
-def test_a_device_that_does_not_answer_says_why(told, algorithm, step, text):
-    assert told(algorithm, step, synchronous=False)[step] == text
+def test_a_device_that_does_not_answer_says_why(told, algorithm, step, snapshot):
+    assert told(algorithm, step, synchronous=False)[step] == snapshot
 
 
-def test_the_reason_is_that_of_the_program(told, tmp_path):
+def test_the_reason_is_that_of_the_program(told, tmp_path, snapshot):
     (tmp_path / "exercise4.py").write_text(
         """
 from emulators.Device import Device
@@ -377,7 +391,9 @@ class Shy(Device):
         encoding="utf-8",
     )
     headlines = told("Shy", 8, exercises=tmp_path).values()
-    assert "does not answer MessageStub: tired is True" in headlines
+    reasons = [headline for headline in headlines if "tired" in headline]
+    assert reasons
+    assert reasons[0] == snapshot
 
 
 @pytest.mark.slow

@@ -8,6 +8,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog
 
 from emulators.api.scripts import run
+from emulators.ui.window.views.why_html import name_step
 from emulators.views.visualization.why_questions.inquiry import Inquiry
 from tests.framework.offer_program import FAILS, HANGS, OFFERS, PASSES_ON, STORES, TESTS, WAITS
 from tests.framework.ui.window.window_helpers import (
@@ -58,6 +59,11 @@ def click_text(shown, view, text):
     cursor.setPosition(cursor.selectionStart() + 1)
     view.setTextCursor(cursor)
     click_at(shown, view.viewport(), view.cursorRect(cursor).center())
+
+
+def click_step(shown, step):
+    """Click the heading of a step in the answer."""
+    click_text(shown, shown.why.steps, name_step(step, shown.session.snapshot.end))
 
 
 def pixel(view, point):
@@ -114,8 +120,9 @@ def test_there_is_a_way_back_from_a_step_of_an_answer(at, is_closed):
     shown = at(7)
     shown.session.ask("1 best")
     settled(shown.session)
-    click_text(shown, shown.why.steps, "Step 3")
-    assert (shown.session.snapshot.position, shown.why.back_button.text()) == (3, "Back to the end")
+    click_step(shown, 3)
+    assert shown.session.snapshot.position == 3
+    assert name_step(7, end=7) in shown.why.back_button.text()
     if is_closed:
         click(shown, shown.why.close_button)
     press(shown, Key.Key_Backspace)
@@ -135,13 +142,15 @@ def test_a_value_is_asked_about_with_the_keyboard(at):
 
 
 @pytest.mark.slow
-def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
+def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at, snapshot):
     shown = at(6)
     view = shown.network
     place = pixel(
         view, next(box for box, at, _ in view.picture.iter_annotation_areas() if at == 1).center
     )
-    assert "Why does “price” have this value at device 1?" in view.format_tooltip(QPointF(place))
+    tooltip = view.format_tooltip(QPointF(place))
+    assert "price" in tooltip
+    assert tooltip == snapshot
     click_at(shown, view, place)
     assert blames(shown, 3, STORES)
     assert shown.session.snapshot.position == 6
@@ -190,14 +199,15 @@ def test_in_a_list_a_click_selects_and_y_asks(at):
 
 
 @pytest.mark.slow
-def test_a_typed_question_about_nothing_gets_one_line(at):
+def test_a_typed_question_about_nothing_gets_one_line(at, snapshot):
     shown = at(6)
     shown.actions_table["why-typed"].trigger()
     dialog = shown.findChild(QInputDialog)
     dialog.setTextValue("why 1 bset")
     dialog.accept()
     settled(shown.session)
-    assert shown.banner.text.endswith("did you mean best?")
+    assert "best" in shown.banner.text
+    assert shown.banner.text == snapshot
     assert not shown.why.isVisible()
 
 
@@ -256,7 +266,7 @@ def test_a_recording_opens_with_what_the_program_has_printed(opened, tmp_path):
 @pytest.mark.slow
 def test_a_step_of_an_answer_can_be_clicked(at):
     shown = at(7, FAILS)
-    click_text(shown, shown.why.steps, "Step 6")
+    click_step(shown, 6)
     assert shows(shown, 6, "30 //")
 
 
@@ -280,17 +290,18 @@ def test_a_failure_after_a_fault_of_the_user_is_explained_only_when_asked(at):
     press(shown, Key.Key_Return)
     assert not shown.why.isVisible()
     press(shown, Key.Key_Y)
-    assert "is lost" in shown.why.steps.toPlainText()
+    (loss,) = (step for step in shown.questions.answer.why.steps if step.is_fault)
+    assert loss.text in shown.why.steps.toPlainText()
 
 
 @pytest.mark.slow
-def test_why_only_leaves_a_note_if_the_hidden_code_is_all_it_could_add(at):
+def test_why_only_leaves_a_note_if_the_hidden_code_is_all_it_could_add(at, snapshot):
     shown = at(1)
     shown.session.show_code(False)
     notes = Heard(shown.session.noted)
     press(shown, Key.Key_Y)
     assert not shown.why.isVisible()
-    assert "Nothing to add" in notes.values[-1]
+    assert notes.values[-1] == snapshot
 
 
 @pytest.mark.slow
@@ -357,11 +368,13 @@ def test_an_answer_stays_where_it_was_scrolled_to_while_one_steps(at):
 
 
 @pytest.mark.slow
-def test_a_slip_stays_in_view_although_the_line_that_raises_is_far_below(at):
+def test_a_slip_stays_in_view_although_the_line_that_raises_is_far_below(at, snapshot):
     shown = at(7, OFFERS.replace("offer.price + 1", "self.appearance + 1"))
     shown.why.steps.setFixedHeight(40)
     shown.why.refresh()
-    assert "appearance is a method" in shown.why.steps.toPlainText().splitlines()[0]
+    slip = shown.why.steps.toPlainText().splitlines()[0]
+    assert "appearance" in slip
+    assert slip == snapshot
     assert shown.why.steps.scroll_bar.value() == 0
 
 
@@ -396,8 +409,10 @@ class Talker(Device):
 """
 
 
-def test_a_deadlock_points_to_the_device_that_has_returned_without_answering(opened):
+def test_a_deadlock_points_to_the_device_that_has_returned_without_answering(opened, snapshot):
     shown = opened(SILENT_PARTNER, devices=2)
     press(shown, Qt.Key.Key_Return)
-    notes = shown.session.snapshot.step.failure.focus.notes
-    assert [shown.session.events[row].device for row, note in notes if note == "look here"] == [1]
+    focus = shown.session.snapshot.step.failure.focus
+    (row, note), *_ = focus.notes
+    assert (shown.session.events[row].device, row in focus.guilty) == (1, True)
+    assert note == snapshot

@@ -17,16 +17,13 @@ def rows_of(why):
     return [" ".join(row.split()) for row in text.splitlines()]
 
 
-def test_each_step_has_its_lines_and_its_output():
+def test_each_step_has_its_lines_and_its_output(snapshot):
     first = WhyStep("It gets a note.", step=3, lines=(0,), printed=("<b>got</b>",))
     second = WhyStep("It fails.", step=5, lines=(1,))
-    assert rows_of(Why(steps=(first, second), lines=LINES)) == [
-        "1. Step 3 It gets a note.",
-        "9 x = 1 # x = 1",
-        "prints: <b>got</b>",
-        "2. Step 5 It fails.",
-        "4▸ x // 0",
-    ]
+    rows = rows_of(Why(steps=(first, second), lines=LINES))
+    contents = ["It gets a note.", "9 x = 1 # x = 1", "<b>got</b>", "It fails.", "4▸ x // 0"]
+    assert all(content in row for content, row in zip(contents, rows, strict=True))
+    assert rows == snapshot
 
 
 def test_code_is_indented_below_its_step_without_a_gap():
@@ -41,4 +38,6 @@ def test_code_is_indented_below_its_step_without_a_gap():
 
 def test_an_explanation_of_an_earlier_release_has_its_lines_after_the_steps():
     why = Why(steps=(WhyStep("It fails.", step=5),), lines=LINES)
-    assert rows_of(why) == ["1. Step 5 It fails.", "9 x = 1 # x = 1", "4▸ x // 0"]
+    step, *lines = rows_of(why)
+    assert "It fails." in step
+    assert lines == ["9 x = 1 # x = 1", "4▸ x // 0"]

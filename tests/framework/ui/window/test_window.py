@@ -1,5 +1,7 @@
 """The window: every action does its thing, every key works, every field says what it is."""
 
+import os
+
 import pytest
 from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QColor, QImage, QKeySequence
@@ -20,7 +22,17 @@ from emulators.execution.runs.run import RunConfig
 from emulators.ui.window.model.session import NO_SELECTION
 from emulators.ui.window.views.dialogs import KeysDialog
 from emulators.ui.window.widgets.theme import THEME_NAMES, get_theme
-from tests.framework.ui.window.window_helpers import LOOP, go_to, press, settled, wait, window
+from emulators.views.visualization.sentences import format_event_row
+from tests.framework.ui.window.window_helpers import (
+    LOOP,
+    go_to,
+    names_line,
+    numbers_in,
+    press,
+    settled,
+    wait,
+    window,
+)
 
 Key = Qt.Key
 NATIVE = QKeySequence.SequenceFormat.NativeText
@@ -61,7 +73,7 @@ def test_the_published_keys(shown, session):
     press(shown, Key.Key_S)
     assert session.events[-1].kind == "pick"
     press(shown, Key.Key_E)
-    assert ", async," in session.snapshot.about
+    assert "async" in session.snapshot.about
     shown.network.setFocus()
     press(shown, Key.Key_Return)
     assert session.snapshot.ended
@@ -88,7 +100,7 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
     line.setText("round 2")
     QTest.keyClick(line, Key.Key_Return)
     settled(session)
-    assert session.history.times[-1] == "round 2"
+    assert numbers_in(session.history.times[-1]) == [2]
     press(shown, Key.Key_Space)  # the keyboard is the window's again
     assert (line.text(), session.snapshot.position) == ("round 2", 5)
     line.setFocus()
@@ -97,7 +109,7 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
 
 
 @pytest.mark.slow
-def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
+def test_keys_in_the_list_of_messages_choose_and_pick(shown, session, snapshot):
     go_to(shown, 3)
     press(shown, Key.Key_Tab)
     for key, row in ((Key.Key_End, 2), (Key.Key_Home, 0)):
@@ -105,7 +117,7 @@ def test_keys_in_the_list_of_messages_choose_and_pick(shown, session):
         assert session.selected_message == session.waiting[row].serial
     press(shown, Key.Key_S)
     assert session.events[-1].kind == "pick"
-    assert shown.banner.text.startswith("Next to be received: Hello")
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -137,9 +149,9 @@ def test_the_views_share_the_selection(shown, session):
     for _ in range(3):
         QTest.keyClick(shown.network, Key.Key_Right)
     assert session.selected_device == 2
-    assert shown.inspector.tabs.tabText(0) == "State of device 2"
+    assert numbers_in(shown.inspector.tabs.tabText(0)) == [2]
     session.select_device(1)
-    assert shown.network.accessibleName().startswith("Device 1")
+    assert numbers_in(shown.network.accessibleName())[0] == 1
     row = session.events[-1].row
     session.select(row)
     index = panels.events.list.currentIndex()
@@ -149,46 +161,51 @@ def test_the_views_share_the_selection(shown, session):
 
 
 @pytest.mark.slow
-def test_the_inspector_shows_the_line_and_what_changed(shown, session):
+def test_the_inspector_shows_the_line_and_what_changed(shown, session, snapshot):
     inspector = shown.inspector
     session.request("run_until", "kind == 'receive'")
     settled(session)
     place = session.get_device(inspector.index).place
-    assert inspector.code_tab.tabText(0) == f"exercise1.py, line {place.line}"
+    assert names_line(inspector.code_tab.tabText(0), "exercise1.py", place.line)
     (lit,) = inspector.code.marked
     assert "for message in self" in inspector.code.toPlainText().splitlines()[lit]
-    assert " ".join(inspector.state.toPlainText().split()).startswith("heard 1 was 0")
+    heard = " ".join(inspector.state.toPlainText().splitlines()[0].split())
+    assert numbers_in(heard) == [1, 0]
+    assert heard == snapshot(name="change")
     inspector.tabs.setCurrentWidget(inspector.messages)
-    assert "Sent (2)" in inspector.messages.toPlainText()
+    assert inspector.messages.toPlainText() == snapshot(name="messages")
 
 
 @pytest.mark.slow
-def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
-    assert shown.headline.text == "Nothing has happened yet"
+def test_one_sentence_says_what_happens_and_how_it_ended(shown, session, snapshot):
+    assert shown.headline.text == snapshot(name="start")
     press(shown, Key.Key_Space)
-    assert shown.headline.text == "Device 0 sends Hello(text=0) to device 1"
+    assert shown.headline.text == snapshot(name="send")
     session.request("act", "crash", 2)
     settled(session)
-    assert shown.headline.text == "Device 2 crashes"
+    assert shown.headline.text == snapshot(name="crash")
     session.select_device(1)
     session.request("finish")
     settled(session)
-    assert shown.headline.text == "Finished: the devices received 4 messages; device 2 crashed"
+    assert sorted(numbers_in(shown.headline.text)) == [2, 4]  # who crashed, and how many arrived
+    assert shown.headline.text == snapshot(name="end")
     assert "heard" in shown.inspector.state.toPlainText()  # the results
 
 
 @pytest.mark.slow
-def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headline():
+def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headline(snapshot):
     shown = window(RunConfig(4, "Maekawa", "stepping", 3, seed=1))
     try:
         press(shown, Key.Key_Space)
-        assert shown.headline.text.endswith("to let it enter: REQUEST")
+        assert shown.headline.text == snapshot(name="request")
         go_to(shown, 60)
-        assert shown.header.indicator.text() == "✓ no violation so far"
+        assert shown.header.indicator.label.tone == "good"
+        assert all(light.holds is None for light in shown.session.snapshot.lights)
         press(shown, Key.Key_Return)
-        assert shown.header.indicator.text() == "✗ deadlock"
-        assert shown.headline.text.startswith("✗ Devices 0 and 1")
-        assert shown.footer.hint.text() == "Press W to find a run without the deadlock"
+        assert shown.session.snapshot.step.failure.title == "deadlock"
+        assert shown.header.indicator.text() == snapshot(name="indicator")
+        assert shown.headline.text == snapshot(name="deadlock")
+        assert shown.footer.hint._wordings == snapshot(name="hint")
     finally:
         assert shown.session.close()
 
@@ -202,16 +219,21 @@ def test_events_can_be_narrowed(shown, session):
     view.text.setText("receive")
     view._apply_filter()
     assert view.filtered.rowCount() == sum(event.kind == "receive" for event in session.events)
-    view.text.setText("hello(text=3) TO device 2")
+    send = next(
+        row
+        for row in session.events
+        if (row.text, row.device) == ("Hello(text=3)", 1) and row.kind == "send"
+    )
+    view.text.setText(format_event_row(send).swapcase())
     view._apply_filter()
     assert view.filtered.rowCount() == 1
     view.list.activated.emit(view.filtered.index(0, 0))
     settled(session)
-    assert shown.headline.text == "Device 1 sends Hello(text=3) to device 2"
+    assert session.snapshot.step.event == send.row
 
 
 @pytest.mark.slow
-def test_the_history_travels_and_compares(shown, session):
+def test_the_history_travels_and_compares(shown, session, snapshot):
     history = shown.panels.history
     session.request("go_to", 6)
     session.back()
@@ -220,7 +242,7 @@ def test_the_history_travels_and_compares(shown, session):
     settled(session)
     shown.show_panel("History")
     root = history.tree.topLevelItem(0)
-    assert root.child(0).text(0).startswith("● lose message")
+    assert root.child(0).text(0) == snapshot
     history._go_to_branch(root)
     settled(session)
     assert (session.snapshot.branch, session.snapshot.position) == (1, 6)
@@ -238,29 +260,30 @@ def test_the_history_travels_and_compares(shown, session):
 
 
 @pytest.mark.slow
-def test_the_timeline_travels(shown, session):
+def test_the_timeline_travels(shown, session, snapshot):
     go_to(shown, 9)
     slider = shown.footer.slider
     assert (slider.value(), slider.maximum()) == (9, 9)
-    assert shown.footer.label.text() == "step 9"  # the run goes on
+    assert numbers_in(shown.footer.label.text()) == [9]  # the run goes on
     slider.setValue(4)
     settled(session)
     assert session.snapshot.position == 4
     assert (slider.value(), slider.maximum()) == (4, 9)
-    assert shown.footer.label.text() == "step 4 of 9"
+    assert numbers_in(shown.footer.label.text()) == [4, 9]
+    assert shown.footer.label.text() == snapshot
 
 
 @pytest.mark.slow
 def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
     shown.session.request("act", "drop", 99)
     settled(shown.session)
-    assert "message 99 is not in transit" in shown.banner.text
+    assert 99 in numbers_in(shown.banner.text)
     press(shown, Key.Key_Escape)
     assert shown.banner.text == ""
     failing = opened(LOOP.replace("while True:\n            pass", "1 / 0"))
     press(failing, Key.Key_Space)
     assert "ZeroDivisionError" in failing.headline.text
-    assert "line 6" in failing.headline.text
+    assert 6 in numbers_in(failing.headline.text)  # the line
     assert failing.failure.text + failing.banner.text == ""
     failing.session.request("restart")
     settled(failing.session)
@@ -352,7 +375,7 @@ def test_every_field_says_what_it_is(shown):
 
 
 @pytest.mark.slow
-def test_what_is_gone_is_not_acted_on(shown, session):
+def test_what_is_gone_is_not_acted_on(shown, session, snapshot):
     go_to(shown, 3)
     press(shown, Key.Key_Tab, Key.Key_Delete)
     assert session.events[-1].kind == "lose"
@@ -366,7 +389,7 @@ def test_what_is_gone_is_not_acted_on(shown, session):
     shown.act_on_device("crash")
     settled(session)
     QTest.keyClick(shown, Key.Key_K, Qt.KeyboardModifier.ControlModifier)
-    assert shown.banner.text.startswith("Cannot crash device 1: it has")
+    assert shown.banner.text == snapshot
 
 
 @pytest.mark.slow
@@ -379,7 +402,7 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     session.select_device(2)
     session.request("act", "crash", 99)
     settled(session)
-    assert "there is no device 99" in shown.banner.text
+    assert 99 in numbers_in(shown.banner.text)
     shown.open_run(str(tmp_path / "small.jsonl"))
     settled(session)
     assert len(session.history.lanes) == len(session.snapshot.devices) == 2
@@ -393,5 +416,7 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     assert len(session.snapshot.branches) == 2
 
 
-def test_the_headline_says_why_a_run_cannot_start(opened):
-    assert "exercise1.py is empty" in opened("").headline.text
+def test_the_headline_says_why_a_run_cannot_start(opened, tmp_path, snapshot):
+    headline = opened("").headline.text.replace(f"{tmp_path}{os.sep}", "")
+    assert "exercise1.py" in headline
+    assert headline == snapshot

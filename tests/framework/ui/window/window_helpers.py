@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -83,6 +84,27 @@ def config(folder: Path, source: str = TALK, devices: int = 3, **options: Any) -
 def sending(*plan: tuple[int, int, str], looks: str = "") -> str:
     """Return a program that sends a text from one device to another, and so on."""
     return SENDS.replace("PLAN", repr(plan)).replace("LOOKS", repr({"text": looks}))
+
+
+def numbers_in(text: str) -> list[int]:
+    """Return the numbers in a sentence, which stay when it is reworded."""
+    return [int(digits) for digits in re.findall(r"\d+", text)]
+
+
+def names_line(text: str, file: str, line: int) -> bool:
+    """Return whether a text has the name of a file, followed by the number of a line."""
+    return bool(re.search(rf"{re.escape(file)}\D+{line}\b", text))
+
+
+def counts_messages(output: str, sent: int) -> bool:
+    """Return whether an output has the line that says how many of the sent messages arrived."""
+    lines = [numbers_in(line) for line in output.splitlines()]
+    return any(len(numbers) == 2 and max(numbers) == sent for numbers in lines)
+
+
+def without_durations(output: str) -> str:
+    """Return an output without its decimal fractions, one of which is the real time of the run."""
+    return re.sub(r"\d+\.\d+", "", output)
 
 
 def wait(condition: Callable[[], object], *signals: Any, patience: int = PATIENCE) -> None:
