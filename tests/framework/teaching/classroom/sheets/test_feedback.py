@@ -2,20 +2,25 @@
 
 import io
 import zipfile
+from pathlib import Path
 
 import pytest
 
 from emulators.support.base.errors import UsageError
 from emulators.teaching.classroom.sheets import StudentPage, check_feedback, write_feedback
 from emulators.teaching.grading.grades import Student, System
+from tests.framework.teaching.classroom.messages import find_lines
 
 IDA = Student("Holm_Ida_iholm_6021", System.ILIAS, number="6021")
 
 
 @pytest.fixture
-def page(tmp_path):
-    (tmp_path / "page.html").write_text("<p>Well")
-    return tmp_path / "page.html"
+def page(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    page = Path("results/page.html")
+    page.parent.mkdir()
+    page.write_text("<p>Well")
+    return page
 
 
 def packed(path, *names):
@@ -30,13 +35,14 @@ def contents(path):
         return {name: archive.read(name) for name in archive.namelist()}
 
 
-def test_moodle_gets_a_page_for_everybody_who_has_a_number(tmp_path, page):
-    path = packed(tmp_path / "back.zip", "Bo_1_assignsubmission_file/feedback.html")
+def test_moodle_gets_a_page_for_everybody_who_has_a_number(page, snapshot):
+    path = packed(Path("back.zip"), "Bo_1_assignsubmission_file/feedback.html")
     ida = Student("ida", System.MOODLE, "../Ida_Holm", "731")
     pages = [StudentPage(ida, page), StudentPage(Student("Default", System.MOODLE), page)]
     lines, is_complete = write_feedback(path, System.MOODLE, pages)
     assert contents(path) == {"Ida Holm_731_assignsubmission_file/feedback.html": b"<p>Well"}
-    assert lines[1] == "No feedback, because Moodle has no folder for them alone: Default."
+    assert "Default" in "".join(lines)
+    assert lines == snapshot
     assert not is_complete
 
 
@@ -51,22 +57,27 @@ def test_ilias_gets_its_folders_inside_one_named_like_the_archive(tmp_path, page
     assert list(contents(tmp_path / "back.zip")) == ["back/Holm_Ida_iholm_6021/feedback.html"]
 
 
-def test_the_archive_that_ilias_gave_out_is_filled_also_a_second_time(tmp_path, page):
+def test_the_archive_that_ilias_gave_out_is_filled_also_a_second_time(page, snapshot):
     folders = ["multi_7/", "multi_7/Berg_Ida_ib_6021/", "multi_7/Lund_Bo_bl_6022/"]
-    path = packed(tmp_path / "multi_7.zip", *folders)
+    path = packed(Path("multi_7.zip"), *folders)
     for _ in range(2):
         pages = [StudentPage(IDA, page), StudentPage(Student("Ek_7", System.ILIAS), page)]
-        lines, _ = write_feedback(path, System.ILIAS, pages)
+        lines, is_complete = write_feedback(path, System.ILIAS, pages)
         assert list(contents(path)) == [*folders, f"{folders[1]}feedback.html"]
-        assert lines[1].endswith("has no folder for them: Ek_7.")
+        assert not is_complete
+    assert find_lines("\n".join(lines), "Ek_7") == snapshot
 
 
 @pytest.mark.parametrize("system", [System.MOODLE, System.CANVAS, System.ILIAS])
-def test_another_file_is_not_overwritten(tmp_path, page, system):
-    download = packed(tmp_path / "download.zip", "Bo_1_assignsubmission_file/exercise1.py")
+def test_another_file_is_not_overwritten(page, system, snapshot):
+    download = packed(Path("download.zip"), "Bo_1_assignsubmission_file/exercise1.py")
     for path in (download, page):
-        with pytest.raises(UsageError, match="not a feedback archive"):
+        before = path.read_bytes()
+        with pytest.raises(UsageError, match=path.name) as refusal:
             write_feedback(path, system, [StudentPage(Student("bo_1", system, number="1"), page)])
+        assert path.read_bytes() == before
+        if (system, path) == (System.MOODLE, download):
+            assert str(refusal.value) == snapshot
 
 
 def pack_for_canvas(folder, page, *uploads):
@@ -77,12 +88,13 @@ def pack_for_canvas(folder, page, *uploads):
     return contents(folder / "back.zip"), result
 
 
-def test_canvas_gets_a_page_under_the_name_of_an_upload_with_a_preface(tmp_path, page):
+def test_canvas_gets_a_page_under_the_name_of_an_upload_with_a_preface(tmp_path, page, snapshot):
     for _ in range(2):
         files, _ = pack_for_canvas(tmp_path, page, "ida_7_92_proof.pdf", "ida_7_91_a.py")
         text = files["ida_7_91_a.py"].decode("utf-8-sig")
-        assert "rename it to feedback.html" in " ".join(text.split())
+        assert "feedback.html" in text
         assert text.endswith("9 --&gt;\n-->\n<p>Well")
+    assert text == snapshot
 
 
 def test_canvas_gets_an_archive_for_an_archive(tmp_path, page):
@@ -100,6 +112,7 @@ def test_canvas_takes_no_feedback_without_an_uploaded_file(tmp_path, page):
     assert (files, result.is_complete) == ({}, False)
 
 
-def test_other_systems_take_no_feedback(tmp_path):
-    with pytest.raises(UsageError, match="for Moodle, Canvas and ILIAS"):
+def test_other_systems_take_no_feedback(tmp_path, snapshot):
+    with pytest.raises(UsageError, match="Blackboard") as refusal:
         check_feedback(tmp_path / "back.zip", System.BLACKBOARD)
+    assert str(refusal.value) == snapshot

@@ -2,8 +2,10 @@
 
 import csv
 import io
+import re
 import shlex
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
@@ -15,6 +17,7 @@ from emulators.teaching.classroom.downloads.systems import canvas
 from emulators.teaching.classroom.sheets import delimited, read_sheet, read_table, write_workbook
 from emulators.teaching.classroom.sheets.joining import match_students
 from emulators.teaching.grading.grades import Grade, Status, Student, System
+from tests.framework.teaching.classroom.messages import find_lines, find_numbers
 
 ENGLISH = (
     "Identifier,Full name,Email address,Status,Group,Grade,Maximum Grade,Grade can be changed,"
@@ -81,11 +84,13 @@ def enter(sheet, grades, factor=1):
 
 
 @pytest.fixture
-def fill(tmp_path):
+def fill(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
     def filled(text, *grades, scale=False, points=(11, 2), encoding="utf-8", **options):
         """Return what was filled, with the new cells by their old row and column as `cells`."""
         (tmp_path / "sheet.csv").write_bytes(text.encode(encoding))
-        sheet = read_sheet(tmp_path / "sheet.csv", **options)
+        sheet = read_sheet(Path("sheet.csv"), **options)
         result = enter(sheet, grades, sheet.choose_factor(*points, scale))
         result.write(tmp_path / "filled.csv")
         result.text = (tmp_path / "filled.csv").read_bytes().decode(encoding)
@@ -105,15 +110,16 @@ def fill(tmp_path):
 
 
 @pytest.mark.parametrize("header", [ENGLISH, DANISH], ids=["English", "Danish"])
-def test_a_worksheet_takes_grade_and_comment_in_any_language(fill, header):
+def test_a_worksheet_takes_grade_and_comment_in_any_language(fill, header, snapshot):
     filled = fill(header + PEOPLE, moodle(comment="Well"), moodle("Bo OLund", "58", total=11))
     assert filled.cells == {(1, 5): "9.5", (1, 10): "Well", (2, 5): "11"}
-    assert filled.changes == ["Bo O'Lund: 7 → 11"]
-    assert filled.lines[0] == (
-        "2 rows of the worksheet filled. In the worksheet, but not in the download: Åse Ek."
-    )
+    [change] = filled.changes
+    assert ("Bo O'Lund" in change, set(find_numbers(change))) == (True, {7, 11})
+    assert ("Åse Ek" in filled.said, 2 in find_numbers(filled.said)) == (True, True)
     assert filled.is_complete
-    assert "Allow updating" in filled.said
+    assert "Allow updating" in filled.said  # Moodle's label of a check box
+    if header == ENGLISH:
+        assert [change, *filled.lines] == snapshot
 
 
 def test_an_equal_grade_and_no_grade_leave_their_cells(fill):
@@ -131,10 +137,12 @@ def test_moodle_upload_has_no_old_comments_if_it_gets_no_new_ones(fill):
     assert filled.text.splitlines()[1].endswith(",9.5,11.00,Yes,1 May 2026 10:00,-")
 
 
-def test_a_replaced_comment_is_told_but_not_the_same_one_again(fill):
+def test_a_replaced_comment_is_told_but_not_the_same_one_again(fill, snapshot):
     bo = moodle("Bo OLund", "58", total=7, comment="a < b\nc")
     filled = fill(MOODLE, bo)
-    assert filled.changes == ["The comment is replaced for Bo O'Lund"]
+    [change] = filled.changes
+    assert "Bo O'Lund" in change
+    assert change == snapshot
     assert fill(filled.text, bo).changes == []
 
 
@@ -184,39 +192,54 @@ def test_a_grade_finds_its_cell(fill, sheet, student, cell):
 
 
 @pytest.mark.parametrize(
-    ("sheet", "students", "cause"),
+    ("sheet", "students", "fact"),
     [
-        (MOODLE, [moodle("Eva Berg")], "a different name"),
-        (MOODLE, [moodle("Ida")], "a different name"),
-        (MOODLE, [moodle(number="900")], "a different assignment"),
-        (BLIND, [moodle("Team Red", "58")], "a different name"),
-        (MOODLE, [moodle("Blue", "1"), moodle("Blue", "2")], "several submissions"),
-        (MOODLE.replace("Yes", "No", 1), [moodle(comment="Well")], "cannot be changed"),
-        (DANISH + PEOPLE.replace("Yes", "Nej"), [moodle()], "cannot be changed"),
-        (CANVAS, [grade(System.CANVAS, "lundbo", "4022")], "says EX"),
-        (CANVAS, [grade(System.CANVAS, submission="anon_a")], "anonymous"),
-        (BLACKBOARD, [grade(System.BLACKBOARD, "Ida Holm", login="ih2")], "not in the worksheet"),
-        (
+        pytest.param(MOODLE, [moodle("Eva Berg")], "Eva Berg", id="other name"),
+        pytest.param(MOODLE, [moodle("Ida")], "731", id="first name"),
+        pytest.param(MOODLE, [moodle(number="900")], "900", id="other number"),
+        pytest.param(BLIND, [moodle("Team Red", "58")], "Team Red", id="group in a blind sheet"),
+        pytest.param(MOODLE, [moodle("Blue", "1"), moodle("Blue", "2")], "Blue", id="group twice"),
+        pytest.param(
+            MOODLE.replace("Yes", "No", 1), [moodle(comment="Well")], "Ida Holm", id="locked"
+        ),
+        pytest.param(
+            DANISH + PEOPLE.replace("Yes", "Nej"), [moodle()], "Ida Holm", id="locked in Danish"
+        ),
+        pytest.param(CANVAS, [grade(System.CANVAS, "lundbo", "4022")], "EX", id="excused"),
+        pytest.param(CANVAS, [grade(System.CANVAS, submission="anon_a")], "anon_a", id="anonymous"),
+        pytest.param(
+            BLACKBOARD, [grade(System.BLACKBOARD, "Ida Holm", login="ih2")], "ih2", id="other login"
+        ),
+        pytest.param(
             BRIGHTSPACE + "#3,#ih2,Holm,Ida,,#",
             [grade(System.BRIGHTSPACE, "Ida Holm")],
-            "several rows",
+            "Ida Holm",
+            id="namesakes in the sheet",
         ),
-        (
+        pytest.param(
             BRIGHTSPACE,
             [
                 grade(System.BRIGHTSPACE, "Ida Holm", n, total)
                 for n, total in [("1", 3), ("2", None)]
             ],
-            "several submissions",
+            "Ida Holm",
+            id="namesakes in the download",
         ),
-        (BRIGHTSPACE, [grade(System.GRADESCOPE, "", "5120", login="iholm")], "several rows"),
+        pytest.param(
+            BRIGHTSPACE,
+            [grade(System.GRADESCOPE, "", "5120", login="iholm", submission="ida_5120")],
+            "ida_5120",
+            id="two identities",
+        ),
     ],
-    ids=lambda value: "",
 )
-def test_what_is_in_doubt_or_locked_is_not_filled_but_told(fill, sheet, students, cause):
+def test_what_is_in_doubt_or_locked_is_not_filled_but_told(fill, sheet, students, fact, snapshot):
     filled = fill(sheet, *students, title="Gossip")
     assert (filled.cells, filled.is_complete) == ({}, False)
-    assert cause in filled.said
+    assert fact in filled.said
+    _counts, *remarks = filled.lines
+    notes_on_sheet = fill(sheet, title="Gossip").lines
+    assert [line for line in remarks if line not in notes_on_sheet] == snapshot
 
 
 CANVAS_EXCERPT = """\
@@ -318,10 +341,12 @@ def test_a_group_of_canvas_fills_the_row_of_the_member_it_names(fill):
     assert filled.cells == {(3, 5): "9.5"}
 
 
-def test_a_grade_stays_within_what_the_system_takes(fill):
+def test_a_grade_stays_within_what_the_system_takes(fill, snapshot):
     filled = fill(MOODLE, moodle(total=13))
     assert filled.cells == {(1, 5): "11"}
-    assert "maximum of 11: Ida Holm from 13" in filled.said
+    warning = find_lines(filled.said, "Ida Holm")
+    assert set(find_numbers(warning)) == {11, 13}
+    assert warning == snapshot
 
 
 def test_another_maximum_is_converted_only_if_asked(fill):
@@ -357,9 +382,11 @@ def test_scaling_a_lecture_of_bonus_tasks_starts_from_their_points(fill):
     assert fill(MOODLE, moodle(total=9), scale=True, points=(0, 18)).cells == {(1, 5): "5.5"}
 
 
-def test_grade_to_enter_by_hand_is_in_the_points_of_the_sheet(fill):
+def test_grade_to_enter_by_hand_is_in_the_points_of_the_sheet(fill, snapshot):
     filled = fill(MOODLE, moodle(), moodle("Eva", "9", total=4), scale=True, points=(22, 0))
-    assert "Enter by hand: 2 for Eva" in filled.said
+    lines = find_lines(filled.said, "Eva").splitlines()
+    assert set(find_numbers(lines[-1])) == {2, 9}  # her points and her number
+    assert lines == snapshot
 
 
 def test_a_scale_of_numbers_takes_only_its_steps(fill):
@@ -410,8 +437,9 @@ def test_a_table_that_only_resembles_a_systems_is_changed_in_the_named_column(
 
 
 def test_a_column_that_was_added_to_a_worksheet_is_not_taken_for_comments(fill):
-    with pytest.raises(UsageError, match='"Remarks", or none'):
+    with pytest.raises(UsageError, match="--comment-column") as refusal:
         fill(MOODLE.replace("Feedback comments", "Remarks"))
+    assert "Remarks" in str(refusal.value)
 
 
 @pytest.mark.parametrize(
@@ -444,31 +472,50 @@ def test_empty_rows_count_as_no_cells(empty, tmp_path, monkeypatch):
 def test_the_headers_that_are_offered_can_be_pasted_into_a_shell(fill):
     with pytest.raises(UsageError) as refusal:
         fill('Name,"Lab ""A"" 1"\nIda,\n')
-    assert shlex.split(str(refusal.value))[-1] == 'Lab "A" 1'
+    offer = re.search(r"""["']Lab.*1["']""", str(refusal.value))[0]
+    assert shlex.split(offer) == ['Lab "A" 1']
 
 
 @pytest.mark.parametrize(
-    ("sheet", "options", "question"),
+    ("sheet", "options", "facts"),
     [
-        (CANVAS, {}, r'--grade-column with one of "Gossip \(4711\)", "Routing \(4712\)"$'),
-        (CANVAS, {"grade_column": "x", "comment_column": "y"}, "--grade-column.*--comment-column"),
-        (CANVAS, {"grade_column": "ID"}, "must stay"),
-        (DANISH.replace("\n", ",Mål\n") + PEOPLE, {}, '"Kommentar", "Mål", or none'),
-        (BLIND.replace(",11,", ',"Bad\nGood",'), {}, r"scale \(Bad, Good\)"),
-        ("Name,Week 1\nIda,\n", {}, "--grade-column"),
-        ("Name,Week 1\nIda,\n", {"grade_column": "Week 1", "scale": True}, "no maximum"),
-        (MOODLE.replace("Ida", '"Ida'), {}, "row 2 has an unmatched quotation mark"),
-        (MOODLE.replace("7.00", "7,00"), {}, "row 3 has more cells"),
-        (ENGLISH, {}, "not a table"),
-        ("", {}, "not a table"),
-        ("\x01\x02\x00", {}, "save it as"),
-        ("PK\x03\x04", {}, "not a readable workbook"),
+        pytest.param(
+            CANVAS, {}, ["--grade-column", "Gossip (4711)", "Routing (4712)"], id="two assignments"
+        ),
+        pytest.param(
+            CANVAS,
+            {"grade_column": "x", "comment_column": "y"},
+            ["--grade-column", "--comment-column"],
+            id="unknown columns",
+        ),
+        pytest.param(CANVAS, {"grade_column": "ID"}, ["ID"], id="column of ids"),
+        pytest.param(
+            DANISH.replace("\n", ",Mål\n") + PEOPLE, {}, ["Kommentar", "Mål"], id="added column"
+        ),
+        pytest.param(
+            BLIND.replace(",11,", ',"Bad\nGood",'), {}, ["Bad", "Good"], id="scale of words"
+        ),
+        pytest.param("Name,Week 1\nIda,\n", {}, ["--grade-column"], id="own table"),
+        pytest.param(
+            "Name,Week 1\nIda,\n",
+            {"grade_column": "Week 1", "scale": True},
+            ["--no-scale"],
+            id="no maximum",
+        ),
+        pytest.param(MOODLE.replace("Ida", '"Ida'), {}, ["2"], id="open quote"),
+        pytest.param(MOODLE.replace("7.00", "7,00"), {}, ["3"], id="extra cell"),
+        pytest.param(ENGLISH, {}, ["sheet.csv"], id="only headers"),
+        pytest.param("", {}, ["sheet.csv"], id="empty"),
+        pytest.param("\x01\x02\x00", {}, ["sheet.csv"], id="binary"),
+        pytest.param("PK\x03\x04", {}, ["sheet.csv"], id="broken workbook"),
     ],
-    ids=lambda value: "",
 )
-def test_what_cannot_be_told_is_asked(fill, sheet, options, question):
-    with pytest.raises(UsageError, match=question):
+def test_what_cannot_be_told_is_asked(fill, sheet, options, facts, snapshot):
+    with pytest.raises(UsageError) as refusal:
         fill(sheet, **options)
+    question = str(refusal.value)
+    assert [fact for fact in facts if fact not in question] == []
+    assert question == snapshot
 
 
 TEXTS = st.text("ab ,;\t\"'\r\n=é", max_size=6)

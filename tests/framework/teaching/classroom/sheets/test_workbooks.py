@@ -1,6 +1,7 @@
 """In a workbook that is filled, only the cells of the grades change."""
 
 import zipfile
+from pathlib import Path
 
 import openpyxl
 import pytest
@@ -20,12 +21,13 @@ def parts(path):
 
 
 @pytest.fixture
-def made(tmp_path):
+def made(tmp_path, monkeypatch):
     """Saves Ida's row. Each formula has her name as its result; `edits` change the XML."""
+    monkeypatch.chdir(tmp_path)
 
     def made(*row, name="sheet.xlsx", edits=(), **more):
         book = openpyxl.Workbook()
-        path = tmp_path / name
+        path = Path(name)
         book.active.append(["Name", "One", "Two", "Other", "Last"])
         book.active.append(row)
         book.save(path)
@@ -61,27 +63,26 @@ def test_a_result_that_depends_on_the_grade_is_not_kept(formula, made):
     assert openpyxl.load_workbook(target).active["D2"].value == formula
 
 
-def test_formulas_without_values_are_named_as_the_cause(made):
-    with pytest.raises(UsageError, match="formulas without stored values"):
+def test_formulas_without_values_are_named_as_the_cause(made, snapshot):
+    with pytest.raises(UsageError, match=r"sheet\.xlsx") as refusal:
         fill(made("=D2", None, None, "x", edits={"<v/>": "<v/>"}), "One")
+    assert str(refusal.value) == snapshot
 
 
 @pytest.mark.parametrize(
-    ("cell", "edits", "cause"),
+    ("cell", "edits"),
     [
-        ("=1+1", {}, "has a formula"),
-        (
-            None,
-            {"</sheetData>": '</sheetData><mergeCells><mergeCell ref="A2:B2"/></mergeCells>'},
-            "merged",
-        ),
+        ("=1+1", {}),
+        (None, {"</sheetData>": '</sheetData><mergeCells><mergeCell ref="A2:B2"/></mergeCells>'}),
     ],
+    ids=["formula", "merged"],
 )
-def test_a_formula_and_a_merged_cell_are_not_filled(cell, edits, cause, made):
+def test_a_formula_and_a_merged_cell_are_not_filled(cell, edits, made, snapshot):
     path = made("Ida Holm", cell, edits=edits)
     target, filled = fill(path, "One")
     assert (parts(target), filled.is_complete) == (parts(path), False)
-    assert cause in filled.lines[-1]
+    assert "Ida Holm" in filled.lines[-1]
+    assert filled.lines[-1] == snapshot
 
 
 def test_macros_stay_and_so_does_the_ending(made, tmp_path):
