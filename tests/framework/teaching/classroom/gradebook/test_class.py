@@ -11,12 +11,14 @@ import re
 import shutil
 import sys
 import zipfile
+from dataclasses import dataclass
 from pathlib import Path
 from unittest import mock
 
 import openpyxl
 import pytest
 
+from emulators.commands.grade_class import ClassResult, grade_class
 from emulators.teaching.classroom.batch import isolated_process
 from emulators.teaching.classroom.batch.record import GradingRecord
 from emulators.teaching.classroom.downloads.archives import DownloadFile
@@ -27,8 +29,11 @@ from emulators.teaching.classroom.gradebook.decisions import format_table_header
 from emulators.teaching.classroom.gradebook.ownership import lock_results, read_owner
 from emulators.teaching.classroom.gradebook.table import match_rows
 from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grades import Concern
 from emulators.teaching.grading.reports.class_page import ClassOverview
-from tests.framework.command_line import ROOT, command, refusal
+from tests.framework.command_line import ROOT, Answer, command, refusal
+from tests.framework.teaching.classroom.messages import find_lines, find_numbers
+from tests.framework.teaching.grading.reports.test_pages import read
 from tests.framework.teaching.handout.courses import add_clutter
 
 BEGUN_NOTHING = "class Gossip(Device): ...\nPASSES = -1"
@@ -83,8 +88,53 @@ def hand_in(files):
             archive.writestr(name, text)
 
 
+@dataclass
+class Grading(Answer):
+    """The answer of the command, with the result that it has printed."""
+
+    result: ClassResult | None
+
+    @property
+    def refusal(self):
+        assert self.status == 2
+        return self.err.removeprefix("exercise_runner.py: ").strip().replace(os.sep, "/")
+
+    @property
+    def summary(self):
+        assert self.result.summary in self.out
+        return self.result.summary
+
+    @property
+    def changes(self):
+        """What the terminal says about each grade that has changed, by submission."""
+        changes = {
+            row.student.submission: row.concerns[Concern.CHANGED]
+            for row in self.result.grades
+            if Concern.CHANGED in row.concerns
+        }
+        for name, change in changes.items():
+            assert change in find_lines(self.out, name)
+        return changes
+
+    def get_note(self, name):
+        """Return the note on a submission, which the gradebook and the terminal both have."""
+        note = rows()[name]["note"]
+        assert note
+        assert note in self.out
+        return note
+
+
 def grade(*options, lecture=1):
-    return command("grade", "--lecture", lecture, "--submissions", "in.zip", *options)
+    result = None
+
+    def keep_result(*arguments):
+        nonlocal result
+        result = grade_class(*arguments)
+        return result
+
+    with mock.patch("emulators.commands.grade_class.grade_class", keep_result):
+        answer = command("grade", "--lecture", lecture, "--submissions", "in.zip", *options)
+    return Grading(*answer, result)
 
 
 def rows(file="grades.csv"):
@@ -102,6 +152,24 @@ def decide(text):
     Path("grades.toml").write_text(f"lecture = 1\n{text}", "utf-8")
 
 
+def list_copies():
+    return sorted(Path().rglob("*-before*"))
+
+
+def read_history(name):
+    return json.loads(Path("grades.results/.history").read_bytes())["students"][name]
+
+
+def find_resubmissions(key="files"):
+    """Return who needs a look since a decision is about other files, and if that is certain."""
+    names = [name for name, row in rows().items() if row["status"] == "needs a look"]
+    return {
+        name: basis[f"decided_{key}"] is not None
+        for name in names
+        if (basis := read_history(name))[f"decided_{key}"] != basis[key]
+    }
+
+
 # -- who gets a row
 
 
@@ -115,13 +183,17 @@ def test_a_folder_and_an_archive_of_one_name_are_one_student():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("around", ["", "week 1/", "a/b/"])
-def test_somebody_who_was_added_to_a_download_has_a_row(around):
+def test_somebody_who_was_added_to_a_download_has_a_row(around, snapshot):
     files = {"Ida_7_assignsubmission_file/a.py": ALL, "by mail.py": ONE, "notes.md": "x"}
     hand_in({around + name: text for name, text in files.items()})
-    out = grade().out
+    grading = grade()
     assert list(rows()) == ["Ida_7", "by mail"]
-    assert "Not assigned to any student: notes.md\n" in out
-    assert "2 handed in (Moodle). 2 graded\n" in out
+    assert [row["status"] for row in rows().values()] == ["graded", "graded"]
+    assert ("notes.md" in grading.out, "Moodle" in grading.summary) == (True, True)
+    if not around:
+        assert find_lines(grading.out, "notes.md") == snapshot
+        assert grading.summary == snapshot
+    assert set(find_numbers(grading.summary)) == {2}
 
 
 def moodle(name):
@@ -192,8 +264,11 @@ def test_only_a_team_shares_its_files(folder, total):
 @pytest.mark.slow
 def test_somebody_who_was_added_keeps_nobody_from_feedback():
     hand_in({"Anna.py": ALL, "Ida_7_assignsubmission_file/a.py": ALL})
-    out = grade("--feedback", "feedback.zip").out
-    assert ("Feedback for 1 is in" in out, "no folder for them alone: Anna" in out) == (True, True)
+    status, out, _ = grade("--feedback", "feedback.zip")
+    with zipfile.ZipFile("feedback.zip") as archive:
+        assert (status, archive.namelist()) == (1, ["Ida_7_assignsubmission_file/feedback.html"])
+    assert 1 in find_numbers(find_lines(out, "feedback.zip"))
+    assert out.count("Anna") > grade().out.count("Anna")
 
 
 @pytest.mark.slow
@@ -223,10 +298,11 @@ def test_attempts_without_a_readable_date_are_not_guessed():
 
 
 @pytest.mark.slow
-def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
+def test_a_report_that_was_handed_in_after_the_work_needs_a_look(snapshot):
     attempt = "T_ida_attempt_2026-12-0{}-10-00-00_".format
     assert totals({f"{attempt(1)}exercise1.py": ALL, f"{attempt(2)}a.pdf": "x"}) == {"ida": ""}
-    assert "attempt 1 has exercise1.py" in rows()["ida"]["note"]
+    assert "exercise1.py" in rows()["ida"]["note"]
+    assert rows()["ida"]["note"] == snapshot
     decide('[students.ida]\nfile = "exercise1.py"\nreason = "the report came later"')
     assert (grade().status, rows()["ida"]["total"]) == (0, "13")
 
@@ -236,22 +312,23 @@ def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("files", "total", "note"),
+    ("files", "total"),
     [
-        ({"exercise1.py": BEGUN_NOTHING, "b.py": ONE}, "2", "b.py counted, not exercise1.py (not"),
-        ({"exercise1.py": ALL, "old.py": ONE}, "13", "exercise1.py counted, not old.py (2 points)"),
-        ({"a.py": ALL, "b.py": passing(98)}, "13", "a.py counted, not b.py (13 points)"),
-        ({"exercise1.py": ONE, "b.py": ALL}, "", "exercise1.py would get 2 points, b.py would get"),
-        ({"a.py": ALL, "b.py": ONE}, "", "needs a look: several files may be the submission"),
-        ({"a.py": passing(-1, "Router")}, "", "a.py has no class that solves a task"),
+        pytest.param({"exercise1.py": BEGUN_NOTHING, "b.py": ONE}, "2", id="template"),
+        pytest.param({"exercise1.py": ALL, "old.py": ONE}, "13", id="worse copy"),
+        pytest.param({"a.py": ALL, "b.py": passing(98)}, "13", id="equal points"),
+        pytest.param({"exercise1.py": ONE, "b.py": ALL}, "", id="better copy"),
+        pytest.param({"a.py": ALL, "b.py": ONE}, "", id="other names"),
+        pytest.param({"a.py": passing(-1, "Router")}, "", id="other class"),
     ],
 )
-def test_a_choice_of_files_is_named_and_costs_no_points(files, total, note):
+def test_a_choice_of_files_is_named_and_costs_no_points(files, total, snapshot):
     hand_in({"ben/exercise1.py": ALL, **{f"anna/{name}": text for name, text in files.items()}})
     status = grade().status
     row = rows()["anna"]
     assert (row["total"], row["points"] == "", status) == (total, not total, 0 if total else 1)
-    assert note in row["note"]
+    assert [name for name in files if name not in row["note"]] == []
+    assert row["note"] == snapshot
 
 
 # -- decisions
@@ -266,24 +343,22 @@ def graded(runs):
 
 
 @pytest.mark.slow
-def test_weights_and_decisions_need_no_run(graded, runs):
+def test_weights_and_decisions_need_no_run(graded, runs, snapshot):
     decide('[weights]\neverybody_knows_everything = 4.5\n[students.7]\nadd = -1\nreason = "late"')
     assert (grade().status, runs) == (0, [])
     first, second = rows().values()
-    assert (first["of"], first["total"], first["decision"]) == (
-        "13.5",
-        "14.5",
-        "1 point less: late",
-    )
+    assert (first["of"], first["total"], "late" in first["decision"]) == ("13.5", "14.5", True)
+    assert first["decision"] == snapshot
     assert second["total"] == "4.5"
-    assert "1 point less: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
+    assert first["decision"] in Path("grades.results/Ida_7.html").read_text("utf-8")
 
 
 @pytest.mark.slow
-def test_a_total_settles_what_needs_a_look():
+def test_a_total_settles_what_needs_a_look(snapshot):
     hand_in({"anna.rar": "x", "ben.rar": "x"})
     decide('[students.anna]\ntotal = 9\nreason = "seen"\n[students.ben]\nadd = 1\nreason = "why"')
-    assert "1 graded; 1 needs a look: ben" in grade().out
+    assert grade().summary == snapshot
+    assert [row["status"] for row in rows().values()] == ["graded", "needs a look"]
     assert [row["total"] for row in rows().values()] == ["9", ""]
 
 
@@ -318,15 +393,17 @@ def test_decisions_of_the_last_grading_are_not_forgotten():
 
 def test_decisions_option_given_twice_is_refused():
     hand_in({"dan.py": ALL})
-    assert "takes one value" in grade("--decisions", "a.toml", "--decisions", "b.toml").err
+    message = grade("--decisions", "a.toml", "--decisions", "b.toml").refusal
+    assert ("a.toml" in message, "b.toml" in message) == (True, True)
 
 
-def test_sheet_maximum_is_compared_with_the_weights_before_any_run(runs):
+def test_sheet_maximum_is_compared_with_the_weights_before_any_run(runs, snapshot):
     hand_in({moodle("Ida_7"): ALL})
     Path("sheet.csv").write_text(SHEET)
     decide(MORE_POINTS)
-    status, _, err = grade("--fill", "sheet.csv")
-    assert (status, runs, "is 11, and the lecture's is 20" in err) == (2, [], True)
+    message = grade("--fill", "sheet.csv").refusal
+    assert (runs, set(find_numbers(message))) == ([], {11, 20})
+    assert message == snapshot
     assert grade("--fill", "sheet.csv", "--scale", "--no-scale").status == 2
 
 
@@ -349,7 +426,7 @@ def test_notebook_without_a_program_withholds_no_grade_beside_a_program():
 def test_withheld_grade_keeps_its_note():
     totals({"anna/a.py": ONE, "anna/final.rar": "x", "ben/a.py": ALL})
     note = rows()["anna"]["note"]
-    assert ("a.py was treated as exercise1.py" in note, note.count("final.rar")) == (True, 1)
+    assert ("a.py" in note, "exercise1.py" in note, note.count("final.rar")) == (True, True, 1)
 
 
 @pytest.mark.slow
@@ -361,27 +438,20 @@ def test_download_with_a_name_in_another_encoding_is_graded_and_stays_the_owner(
     assert read_owner(Path("grades.results")).download == str(download.resolve())
 
 
-def test_all_questions_are_asked_at_once_and_before_any_run(runs):
+def test_all_questions_are_asked_at_once_and_before_any_run(runs, snapshot):
     hand_in({"Ida_7_assignsubmission_file/a.py": ALL, "Ida_8_assignsubmission_file/a.py": ONE})
     decide("[weights]\nfifty_device = -1\n[students.Ida]\ntotal = nan")
     asked = ("--submissions", "in.zip", "--again", "Ida_9", "--fill", "none.csv")
     words = refusal("grade", "--lecture", 1, *asked)
-    parts = (
-        "Ida_9",
-        "(fifty_devices?)",
-        "weight of",
-        "Ida_7 or Ida_8",
-        "reason",
-        "total",
-        "none.csv",
-    )
-    assert ([part for part in parts if part not in words], runs) == ([], [])
+    facts = ("Ida_9", "fifty_devices", "Ida_7", "Ida_8", "reason", "total", "none.csv")
+    assert ([fact for fact in facts if fact not in words], runs) == ([], [])
+    assert words == snapshot
 
 
 @pytest.mark.slow
-def test_the_decisions_of_another_lecture_are_refused(graded):
+def test_the_decisions_of_another_lecture_are_refused(graded, snapshot):
     Path("grades.toml").write_text("lecture = 2")
-    assert "is for lecture 2, not for 1" in grade().err
+    assert grade().refusal == snapshot
 
 
 # -- nothing is stale or lost
@@ -417,42 +487,43 @@ def test_the_files_of_a_desktop_leave_kept_results_valid(runs):
 def test_who_missed_a_package_is_graded_again_when_it_is_there():
     record = GradingRecord("gus", "", 1, "", problem="it ended", missing_modules=["plots"])
     with mock.patch.object(isolated_process, "_grade_once", return_value=record):
-        assert "1 needs a look: gus" in regrade({"gus.py": ALL})
-    assert "gus: changed from no grade to 13" in grade().out
+        regrade({"gus.py": ALL})
+    assert rows()["gus"]["status"] == "needs a look"
+    assert (list(grade().changes), rows()["gus"]["total"]) == (["gus"], "13")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("has_lecture", [True, False])
-def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
+def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded, snapshot):
     if not has_lecture:  # as releases wrote it
         text = Path("grades.csv").read_text("utf-8")
         Path("grades.csv").write_text(re.sub(r",[^,\n]*\n", "\n", text), "utf-8")
     before = {file: file.read_bytes() for file in Path().rglob("*.*") if file.is_file()}
-    assert "Grades: grades-lecture2.csv" in grade(lecture=2).out
-    assert (
-        "choose a different name, as in --gradebook"
-        in grade("--gradebook", "grades.csv", lecture=2).err
-    )
-    assert (
-        "lecture 1: choose a different name" in grade("--results", "grades.results", lecture=2).err
-    )
+    assert "grades-lecture2.csv" in grade(lecture=2).out
+    assert list(rows("grades-lecture2.csv")) == ["Ida_7", "Ida_8"]
+    assert "--gradebook" in grade("--gradebook", "grades.csv", lecture=2).refusal
+    message = grade("--results", "grades.results", lecture=2).refusal
+    assert ("--results" in message, 1 in find_numbers(message)) == (True, True)
+    if has_lecture:
+        assert message == snapshot
     assert {file: file.read_bytes() for file in before} == before
 
 
 @pytest.mark.slow
-def test_a_gradebook_that_was_edited_is_kept(graded):
-    assert "kept as" not in grade().out
+def test_a_gradebook_that_was_edited_is_kept(graded, snapshot):
+    assert (grade().status, list_copies()) == (0, [])
     edited = Path("grades.csv").read_bytes().replace(b",", b";")
     Path("grades.csv").write_bytes(edited)
-    assert "grades.csv was edited: kept as grades-before1.csv" in grade().out
+    assert find_lines(grade().out, "grades-before1.csv") == snapshot
     assert Path("grades-before1.csv").read_bytes() == edited
 
 
 @pytest.mark.slow
-def test_a_gradebook_whose_grades_change_is_kept():
+def test_a_gradebook_whose_grades_change_is_kept(snapshot):
     totals({"anna/exercise1.py": ONE})
     decide('[students.anna]\ntotal = 8\nreason = "appeal"')
-    assert "grades.csv from the previous grading: kept as grades-before1.csv" in grade().out
+    assert find_lines(grade().out, "grades-before1.csv") == snapshot
+    assert rows("grades-before1.csv")["anna"]["total"] == "2"
 
 
 @pytest.mark.slow
@@ -471,21 +542,22 @@ def test_interrupted_grading_keeps_its_files_from_another_lecture():
     hand_in({"dan.py": ALL})
     decide('[students.dan]\nadd = -2\nreason = "late"')
     interrupt_grading()
-    assert "Grades: grades-lecture2.csv" in grade(lecture=2).out
+    assert "grades-lecture2.csv" in grade(lecture=2).out
     assert (grade().status, rows()["dan"]["total"]) == (0, "11")
 
 
-def test_running_grading_keeps_another_out_of_its_results(runs):
+def test_running_grading_keeps_another_out_of_its_results(runs, snapshot):
     hand_in({"dan.py": ALL})
     with lock_results(Path("grades.results")):
-        status, _, err = grade()
-    assert (status, runs, "another command is grading" in err) == (2, [], True)
+        message = grade().refusal
+    assert (runs, "grades.results" in message) == ([], True)
+    assert message == snapshot
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("state", ["finished", "interrupted", "earlier release"])
 @pytest.mark.parametrize("other_names", [["cy"], ["anna", "cy"]])
-def test_other_class_of_the_same_lecture_is_refused(state, other_names):
+def test_other_class_of_the_same_lecture_is_refused(state, other_names, snapshot):
     hand_in({"anna.py": ALL, "ben.py": ALL})
     if state == "interrupted":
         interrupt_grading()
@@ -494,8 +566,10 @@ def test_other_class_of_the_same_lecture_is_refused(state, other_names):
     if state == "earlier release":
         Path("grades.results/.class").unlink()
     hand_in({f"{name}.py": ONE for name in other_names})
-    status, _, err = grade()
-    assert (status, "of other students" in err) == (2, True)
+    message = grade().refusal
+    assert "--gradebook grades-in.csv" in message
+    if other_names == ["cy"] and state != "earlier release":
+        assert message == snapshot
 
 
 def grade_folder(folder, files, *options):
@@ -552,20 +626,23 @@ OUTPUT = ("--fill", "sheet.csv", "--feedback", "back.zip")
         "grades.results/Ida_7.json",
     ],
 )
-def test_whatever_was_edited_is_kept_once(file, graded):
+def test_whatever_was_edited_is_kept_once(file, graded, snapshot):
     Path("sheet.csv").write_text(SHEET)
-    assert grade(*OUTPUT).out.count("kept as") == 1  # The gradebook gains what the sheet says.
+    grade(*OUTPUT)
+    assert list_copies() == [Path("grades-before1.csv")]  # It gains what the sheet says.
     edited = Path(file).read_bytes() + b" "
     Path(file).write_bytes(edited)
     copy = Path(file).with_stem(f"{Path(file).stem}-before1")
-    assert f"was edited: kept as {copy}" in grade(*OUTPUT, "--again", "7").out
-    assert ("kept as" in grade(*OUTPUT, "--again", "7").out, copy.read_bytes()) == (False, edited)
+    assert find_lines(grade(*OUTPUT, "--again", "7").out, copy.as_posix()) == snapshot
+    copies = list_copies()
+    assert copy.name not in grade(*OUTPUT, "--again", "7").out
+    assert (list_copies(), copy.read_bytes()) == (copies, edited)
 
 
-def test_a_page_of_the_users_is_kept():
+def test_a_page_of_the_users_is_kept(snapshot):
     Path("grades.html").write_text("mine")
     hand_in({"anna.py": ALL})
-    assert "grades.html already existed: kept as grades-before1.html" in grade().out
+    assert find_lines(grade().out, "grades-before1.html") == snapshot
     assert Path("grades-before1.html").read_text() == "mine"
 
 
@@ -576,7 +653,7 @@ def test_of_the_files_of_an_earlier_release_only_those_edited_since_are_kept(gra
         Path(f"grades.results/{name}.html").write_text(name)
         os.utime(f"grades.results/{name}.html", (time, time))
     grade()
-    assert [path.name for path in Path().rglob("*-before*")] == ["Ida_8-before1.html"]
+    assert [path.name for path in list_copies()] == ["Ida_8-before1.html"]
 
 
 def test_a_gradebook_with_tabs_has_tabs():
@@ -604,7 +681,7 @@ def test_a_decision_may_have_the_name_that_an_earlier_release_showed_on_windows(
 def test_the_proposed_decision_can_be_pasted_for_any_name():
     hand_in({'Bo "B" O\'Ek\u200b\x7f [ø].rar': "x", "Cy.rar": "x"})
     for status in (1, 0):
-        lines = grade().out.partition("the same command again:\n")[2]
+        lines = "".join(re.findall(r"(?m)^ *(?:\w+ = |\[students).*\n", grade().out))
         with Path("grades.toml").open("a", encoding="utf-8") as file:
             file.write(lines.replace('reason = ""', 'reason = "seen"'))
         assert grade().status == status
@@ -629,19 +706,21 @@ def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
 
 
 @pytest.mark.slow
-def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
+def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row(snapshot):
     hand_in({f"T_s_{name}_attempt_2026-12-01-10-00-00_a.py": ALL for name in ("anna", "ben")})
     sheet = "Username,T [Total Pts: 11 Score] |4711\nanna,\ns_anna,\ns_ben,\n"
     Path("sheet.csv").write_text(sheet)
     status, out, _ = grade("--fill", "sheet.csv")
     assert (status, Path("sheet-filled.csv").read_text().split("\n")[1:]) == (1, [""])
-    assert "several rows match: anna" in out
+    assert find_lines(out, "anna").splitlines()[-1] == snapshot
 
 
 @pytest.mark.slow
-def test_the_sheet_is_never_written_over(graded):
+def test_the_sheet_is_never_written_over(graded, snapshot):
     Path("sheet.csv").write_text("Name,Grade\nIda,\n")
-    assert "--fill and --to are both" in grade("--fill", "sheet.csv", "--to", "sheet.csv").err
+    message = grade("--fill", "sheet.csv", "--to", "sheet.csv").refusal
+    assert ("--to" in message, Path("sheet.csv").read_text()) == (True, "Name,Grade\nIda,\n")
+    assert message == snapshot
 
 
 def test_a_workbook_has_numbers_and_texts():
@@ -678,19 +757,23 @@ def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
 
 def regrade(files, *options):
     hand_in(files)
-    return grade(*options).out
+    return grade(*options)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("gradebook", ["grades.csv", "grades.xlsx"])
-def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
+def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook, snapshot):
     regrade({"=dan.py": ONE, "ivo.py": ALL}, "--gradebook", gradebook)
     before = Path(gradebook).read_bytes()
-    out = regrade({"=dan.py": ALL, "ivo.py": ALL}, "--gradebook", gradebook)
-    assert "\n  =dan: changed from 2 to 13, after a new file (" in out
-    assert Path(gradebook).with_stem("grades-before1").read_bytes() == before
-    assert "by hand" not in out
-    assert "kept as" not in grade("--gradebook", gradebook).out
+    grading = regrade({"=dan.py": ALL, "ivo.py": ALL}, "--gradebook", gradebook)
+    assert list(grading.changes) == ["=dan"]
+    assert {2, 13} <= set(find_numbers(grading.changes["=dan"]))
+    assert grading.changes["=dan"] == snapshot
+    copy = Path(gradebook).with_stem("grades-before1")
+    assert copy.read_bytes() == before
+    assert "grades.toml" not in grading.out  # That is where grades that were typed belong.
+    assert copy.name not in grade("--gradebook", gradebook).out
+    assert list_copies() == [copy]
 
 
 def type_totals(total, encoding="utf-8", separator=","):
@@ -704,35 +787,40 @@ def type_totals(total, encoding="utf-8", separator=","):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("encoding", "separator", "last_name"), [("cp1252", ";", "Weiß"), ("utf-16", "\t", "Łucja")]
+    ("encoding", "separator", "last_name"),
+    [("cp1252", ";", "Weiß"), ("utf-16", "\t", "Łucja")],
+    ids=["cp1252", "utf-16"],
 )
 def test_typed_totals_are_refused_after_a_spreadsheet_has_saved_them(
-    encoding, separator, last_name
+    encoding, separator, last_name, snapshot
 ):
     names = ["0071234", "Åse", "ivo", last_name]
     regrade({f"{name}.py": ALL for name in names})
     type_totals("4,5", encoding, separator)
-    status, _, err = grade()
-    assert (status, [name for name in names if f"4,5 for {name}" in err]) == (2, names)
+    message = grade().refusal
+    assert ([name for name in names if name in message], message.count("4,5")) == (names, 4)
+    if encoding == "cp1252":
+        assert message == snapshot
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("name", "encoding", "cause"),
+    ("name", "encoding", "facts"),
     [
-        ("Łucja", "cp1252", "has ?ucja instead of Łucja"),
-        ("Łucja", "cp1250", "has £ucja instead of Łucja"),
-        ("李明", "cp1252", "has ?? instead of 李明"),
-        ("Åse", "mac_roman", "grades.csv is not a table in UTF-8"),
-        ("Åse", "utf-16-be", "grades.csv is not a table in UTF-8"),
-        ("Åse", "utf-32", "grades.csv is not a table in UTF-8"),
+        pytest.param("Łucja", "cp1252", ("?ucja", "Łucja"), id="lost letter"),
+        pytest.param("Łucja", "cp1250", ("£ucja", "Łucja"), id="other letter"),
+        pytest.param("李明", "cp1252", ("??", "李明"), id="lost name"),
+        pytest.param("Åse", "mac_roman", (), id="mac_roman"),
+        pytest.param("Åse", "utf-16-be", (), id="utf-16-be"),
+        pytest.param("Åse", "utf-32", (), id="utf-32"),
     ],
 )
-def test_a_gradebook_with_damaged_names_is_refused(name, encoding, cause):
+def test_a_gradebook_with_damaged_names_is_refused(name, encoding, facts, snapshot):
     regrade({f"{name}.py": ALL})
     type_totals("4.5", encoding)
-    status, _, err = grade()
-    assert (status, cause in err) == (2, True)
+    message = grade().refusal
+    assert [fact for fact in ("grades.csv", "UTF-8", *facts) if fact not in message] == []
+    assert message == snapshot
 
 
 @pytest.mark.slow
@@ -743,13 +831,15 @@ def test_a_text_in_an_unknown_encoding_keeps_its_student():
 
 
 @pytest.mark.slow
-def test_typed_total_gives_way_to_a_decision_even_if_a_student_has_left():
+def test_typed_total_gives_way_to_a_decision_even_if_a_student_has_left(snapshot):
     regrade({"dan.py": ALL, "ivo.py": ALL})
     type_totals("4.5")
     decide('[students.dan]\ntotal = 4.5\nreason = "appeal"')
-    out = regrade({"dan.py": ALL})
-    assert "had 1 who are not in this download" in out
-    assert "Grades entered by hand are not carried over" in out
+    status, out, _ = regrade({"dan.py": ALL})
+    assert (status, rows()["dan"]["total"]) == (0, "4.5")
+    assert list(rows("grades-before1.csv")) == ["dan", "ivo"]
+    assert find_lines(out, "grades-before1.csv") == snapshot
+    assert find_lines(out, "grades.toml") == snapshot
 
 
 @pytest.mark.parametrize(
@@ -770,59 +860,62 @@ def test_match_rows_gives_nobody_the_row_of_another(cells, submissions, matched,
 @pytest.mark.slow
 def test_a_change_is_announced_once_and_stays_in_the_log():
     regrade({"dan.py": ONE})
-    regrade({"dan.py": ALL})
-    assert "from 2 to 13" in Path("grades.html").read_text("utf-8")
-    assert "Changed" not in grade().out
-    assert Path("grades.results/changes.txt").read_text("utf-8").count("from 2 to 13") == 1
+    change = regrade({"dan.py": ALL}).changes["dan"]
+    assert {2, 13} <= set(find_numbers(change))
+    assert change in read(Path("grades.html").read_text("utf-8"))
+    assert grade().changes == {}
+    assert Path("grades.results/changes.txt").read_text("utf-8").count(change) == 1
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("decision", "change"),
-    [
-        ('[students.dan]\nadd = -1\nreason = "late"', "from 13 to 12, after a new decision;"),
-        ("[weights]\nfifty_devices = 0", "from 13 of 11 to 12 of 10, after new points for the"),
-    ],
+    "decision",
+    ['[students.dan]\nadd = -1\nreason = "late"', "[weights]\nfifty_devices = 0"],
+    ids=["deduction", "weight"],
 )
-def test_a_change_by_the_instructor_is_named(decision, change):
+def test_a_change_by_the_instructor_is_named(decision, snapshot):
     regrade({"dan.py": ALL})
     decide(decision)
-    assert change in grade().out
+    change = grade().changes["dan"]
+    assert {13, 12} <= set(find_numbers(change))
+    assert change == snapshot
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("digest", "reason"),
-    [("framework_digest", "a new version of"), ("course_digest", "a change to the suites")],
-)
-def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(monkeypatch, digest, reason):
+@pytest.mark.parametrize("digest", ["framework_digest", "course_digest"])
+def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(
+    monkeypatch, digest, snapshot
+):
     regrade({"dan/exercise1.py": ALL})
     monkeypatch.setattr(class_results.ClassGrader, digest, "new")
     nothing_passes = GradingRecord("dan", "", 1, "", problem="it ended", file="exercise1.py")
     monkeypatch.setattr(isolated_process, "_grade_once", lambda job: nothing_passes)
     with mock.patch.object(ClassOverview, "render", side_effect=KeyboardInterrupt):
         assert grade().status == 130
-    assert f"dan: changed from 13 to 0, after {reason}" in grade().out
+    assert grade().changes["dan"] == snapshot
+    assert rows()["dan"]["total"] == "0"
 
 
 @pytest.mark.slow
-def test_no_reason_is_made_up_if_the_results_were_deleted():
+def test_no_reason_is_made_up_if_the_results_were_deleted(snapshot):
     regrade({"dan.py": ONE})
     shutil.rmtree("grades.results")
-    assert "from 2 to 13, after changes that are not on record" in regrade({"dan.py": ALL})
+    assert regrade({"dan.py": ALL}).changes["dan"] == snapshot
+    assert rows()["dan"]["total"] == "13"
 
 
 @pytest.mark.slow
-def test_decision_about_older_files_needs_a_look_until_it_is_confirmed():
+def test_decision_about_older_files_needs_a_look_until_it_is_confirmed(snapshot):
     regrade({"gus/link.txt": "https://example.org/gus", "ivo.py": ALL})
     decide('[students.gus]\ntotal = 0\nreason = "a link"')
-    assert "esubmitted" not in grade().out
-    flag = "has resubmitted since your decision, and now earns 13"
-    assert flag in regrade({"gus/exercise1.py": ALL, "ivo.py": ALL})
+    assert (grade().status, rows()["gus"]["total"]) == (0, "0")
+    note = regrade({"gus/exercise1.py": ALL, "ivo.py": ALL}).get_note("gus")
+    assert (find_resubmissions(), 13 in find_numbers(note)) == ({"gus": True}, True)
+    assert note == snapshot
     Path("sheet.csv").write_text("Name,Points\ngus,\nivo,\n")
     assert grade("--fill", "sheet.csv", "--grade-column", "Points").status == 1
     assert Path("sheet-filled.csv").read_text() == "Name,Points\ngus,\nivo,13\n"
-    assert (rows()["gus"]["total"], flag in rows()["gus"]["note"]) == ("", True)
+    assert (rows()["gus"]["total"], rows()["gus"]["note"]) == ("", note)
     decide('[students.gus]\ntotal = 0\nreason = "too late"')
     assert (grade().status, rows()["gus"]["total"]) == (0, "0")
 
@@ -831,41 +924,47 @@ def test_decision_about_older_files_needs_a_look_until_it_is_confirmed():
 def test_a_new_document_is_a_resubmission_too():
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
     regrade({"gus/a.pdf": "one", "ivo.py": ALL})
-    assert "gus: needs a look: has resubmitted" in regrade({"gus/a.pdf": "two", "ivo.py": ALL})
+    regrade({"gus/a.pdf": "two", "ivo.py": ALL})
+    assert find_resubmissions() == {"gus": True}
 
 
 @pytest.mark.slow
-def test_a_total_that_arrives_together_with_a_new_file_is_flagged():
+def test_a_total_that_arrives_together_with_a_new_file_is_flagged(snapshot):
     regrade({"gus.py": ONE})
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
-    assert "gus: needs a look: may have resubmitted" in regrade({"gus.py": ALL})
+    assert regrade({"gus.py": ALL}).get_note("gus") == snapshot
+    assert find_resubmissions() == {"gus": False}
 
 
 LINK = {"gus/link.txt": "https://example.org/gus"}
 BY_HAND = '[students.gus]\ntotal = 11\nreason = "full marks"\n'
 MORE_POINTS = "[weights]\nfifty_devices = 10\n"
-OUTDATED_TOTAL = "your total was set for a maximum of 11, and the maximum is now 20"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("files", [LINK, {"gus.py": ONE}], ids=["never ran", "ran"])
-def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files):
+def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files, snapshot):
     decide(BY_HAND)
     regrade(files)
     decide(BY_HAND + MORE_POINTS)
-    assert "changed from 11 to no grade, after new points" in grade().out
-    assert f"gus: needs a look: {OUTDATED_TOTAL}" in grade().out
-    assert rows()["gus"]["total"] == ""
+    change = grade().changes["gus"]
+    note = grade().get_note("gus")
+    assert (rows()["gus"]["total"], rows()["gus"]["status"]) == ("", "needs a look")
+    assert (11 in find_numbers(change), {11, 20} <= set(find_numbers(note))) == (True, True)
+    if files is not LINK:
+        assert change == snapshot
+        assert note == snapshot
     decide(BY_HAND.replace("full", "half") + MORE_POINTS)
-    assert "maximum" not in grade().out
+    assert (grade().status, rows()["gus"]["total"]) == (0, "11")
 
 
 @pytest.mark.slow
-def test_a_total_that_arrives_together_with_a_new_maximum_is_flagged():
+def test_a_total_that_arrives_together_with_a_new_maximum_is_flagged(snapshot):
     regrade(LINK)
     decide(BY_HAND + MORE_POINTS)
     grade()
-    assert "gus: needs a look: your total may have been set for another maximum" in grade().out
+    assert grade().get_note("gus") == snapshot
+    assert (rows()["gus"]["total"], read_history("gus")["decided_maximum"]) == ("", None)
 
 
 @pytest.mark.slow
@@ -874,19 +973,16 @@ def test_a_deduction_is_not_flagged_for_a_new_maximum():
     decide(late)
     regrade({"gus.py": ALL})
     decide(late + MORE_POINTS)
-    assert "maximum" not in grade().out
+    assert (grade().status, rows()["gus"]["total"]) == (0, "21")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("others", "weights", "flag"),
-    [
-        ({}, "", ""),
-        ({}, MORE_POINTS, "your total may have been set for another maximum"),
-        ({"ivo.py": ALL}, MORE_POINTS, "your total was set for a maximum of 11"),
-    ],
+    ("others", "weights", "decided_maximum"),
+    [({}, "", "11"), ({}, MORE_POINTS, None), ({"ivo.py": ALL}, MORE_POINTS, "11")],
+    ids=["same maximum", "unknown maximum", "maximum in another row"],
 )
-def test_a_history_without_maxima_still_shows_an_outdated_total(others, weights, flag):
+def test_a_history_without_maxima_still_shows_an_outdated_total(others, weights, decided_maximum):
     decide(BY_HAND)
     regrade(LINK | others)
     file = Path("grades.results/.history")
@@ -896,16 +992,18 @@ def test_a_history_without_maxima_still_shows_an_outdated_total(others, weights,
     file.write_text(json.dumps(history), "utf-8")
     decide(BY_HAND + weights)
     grade()
-    row = rows()["gus"]
-    assert (row["total"], flag in row["note"]) == ("" if flag else "11", True)
+    assert rows()["gus"]["total"] == ("" if weights else "11")
+    assert read_history("gus")["decided_maximum"] == decided_maximum
 
 
 @pytest.mark.slow
-def test_a_time_out_needs_a_look_and_is_tried_again():
+def test_a_time_out_needs_a_look_and_is_tried_again(snapshot):
     record = GradingRecord("gus", "", 1, "", problem="it did not finish", timed_out=True)
     with mock.patch.object(isolated_process, "_grade_once", return_value=record):
-        assert "1 needs a look: gus" in regrade({"gus.py": ALL})
-    assert "gus: changed from no grade to 13, after grading the same file again" in grade().out
+        regrade({"gus.py": ALL})
+    assert rows()["gus"]["status"] == "needs a look"
+    assert grade().changes["gus"] == snapshot
+    assert rows()["gus"]["total"] == "13"
 
 
 @pytest.mark.slow
@@ -913,4 +1011,5 @@ def test_a_weight_overrides_the_points_of_the_course():
     Path("course.toml").write_text("[points.1]\nfifty_devices = 8", "utf-8")
     regrade({"dan.py": ALL}, "--course", ".")
     decide("[weights]\nfifty_devices = 3")
-    assert "from 20 of 18 to 15 of 13" in grade("--course", ".").out
+    assert {20, 18, 15, 13} <= set(find_numbers(grade("--course", ".").changes["dan"]))
+    assert (rows()["dan"]["total"], rows()["dan"]["of"]) == ("15", "13")

@@ -7,6 +7,7 @@ import pytest
 
 from tests.framework.command_line import command
 from tests.framework.teaching.classroom.batch.cheating_submissions import RIGHT
+from tests.framework.teaching.classroom.messages import find_numbers
 from tests.framework.teaching.grading.reports.test_pages import read
 
 pytestmark = pytest.mark.slow
@@ -25,7 +26,7 @@ PROGRAMS = {
 
 @pytest.fixture(scope="module")
 def graded(tmp_path_factory):
-    """The terminal's output, the text of the class page, and the gradebook's rows by name."""
+    """The terminal's output, the class page, and the gradebook's rows by name."""
     folder = tmp_path_factory.mktemp("class")
     for name, source in PROGRAMS.items():
         (folder / "in" / name).mkdir(parents=True)
@@ -35,38 +36,47 @@ def graded(tmp_path_factory):
     status, out, _ = command("grade", "--lecture", 1, *options)
     assert status == 1
     rows = csv.DictReader(gradebook.read_text("utf-8-sig").splitlines())
-    page = read((folder / "grades.html").read_text("utf-8"))
+    page = (folder / "grades.html").read_text("utf-8")
     return out, page, {row["submission"]: row for row in rows}
 
 
-def test_the_terminal_has_one_line_for_each_of_them(graded):
+def list_reasons(out):
+    """Return the lines that begin with a student, each as the name and the rest."""
+    return re.findall(rf"(?m)^\W*({'|'.join(PROGRAMS)})\W+(.*)", out)
+
+
+def test_the_terminal_has_one_line_for_each_of_them(graded, snapshot):
     out, _, _ = graded
-    _, _, rest = out.partition("To look at (5):\n")
-    names = [line.split(":")[0].strip() for line in rest.splitlines()[:5]]
-    assert names == ["renamed", "debugs", "raises", "silent", "syntax"]
-    assert "  syntax: no case earns points: exercise1.py, line 1: invalid syntax\n" in out
-    assert "1 needs a look: renamed\n" in out
+    reasons = list_reasons(out)
+    assert [name for name, _ in reasons] == ["renamed", "debugs", "raises", "silent", "syntax"]
+    heading = out.partition("renamed")[0].strip().splitlines()[-1]
+    assert find_numbers(heading) == [5]
+    assert heading == snapshot
+    assert dict(reasons) == snapshot
 
 
 def test_the_class_page_lists_them_with_their_reasons(graded):
-    _, page, _ = graded
-    assert re.search(
-        "To look at: 5 renamed needs a look: not graded: Circle; missing: .*Ring", page
-    )
-    assert re.search(
-        "raises no case earns points: .*no_such_name.* silent .*: no device sends", page
-    )
+    out, page, _ = graded
+    heading, entries = re.search('(?s)<h2 id="reasons">(.*?)</h2>(.*?)</ul>', page).groups()
+    assert find_numbers(heading) == [5]
+    assert read(entries) == " ".join(f"{name} {reason}" for name, reason in list_reasons(out))
+    assert "no_such_name" in entries
 
 
 def test_the_gradebook_notes_what_its_columns_do_not_show(graded):
-    _, _, rows = graded
+    out, _, rows = graded
     assert rows["fine"]["note"] == ""
-    assert rows["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
-    assert rows["renamed"]["note"].startswith("needs a look: not graded: Circle; missing: ")
+    assert [name for name, row in rows.items() if row["status"] == "needs a look"] == ["renamed"]
+    facts = {"syntax": ("exercise1.py", "invalid syntax"), "renamed": ("Circle", "Ring")}
+    for name, (first_fact, second_fact) in facts.items():
+        note = rows[name]["note"]
+        assert (first_fact in note, second_fact in note) == (True, True)
+        assert note in dict(list_reasons(out))[name]
 
 
 def test_a_forgotten_debugger_is_noted_and_costs_nothing(graded):
     _, page, rows = graded
-    note = "the call to a debugger in exercise1.py, line 1 was skipped"
-    assert (rows["debugs"]["total"], rows["debugs"]["note"]) == (rows["fine"]["total"], note)
-    assert f"debugs {note}" in page
+    note = rows["debugs"]["note"]
+    assert rows["debugs"]["total"] == rows["fine"]["total"]
+    assert ("exercise1.py" in note, find_numbers(note)) == (True, [1])
+    assert f"debugs {note}" in read(page)

@@ -29,6 +29,7 @@ from emulators.teaching.grading.verdicts.report import Report
 from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, words_of
 from tests.framework.teaching.classroom.batch.cheating_submissions import RIGHT, entry
+from tests.framework.teaching.classroom.messages import find_lines
 from tests.framework.teaching.grading.suites import judging
 
 pytestmark = pytest.mark.slow
@@ -95,7 +96,8 @@ def grades(students, tmp_path_factory):
 def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wrong(students, grades):
     found = rows(grades)
     assert {name: (row["points"], row["bonus"]) for name, row in found.items()} == students[1]
-    assert found["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
+    note = found["syntax"]["note"]
+    assert ("exercise1.py" in note, "invalid syntax" in note) == (True, True)
     assert [name for name, row in found.items() if row["status"] == "needs a look"] == ["binary"]
 
 
@@ -117,7 +119,7 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
     process.send_signal(signal.SIGINT)
     _, words = process.communicate(timeout=120)
     assert process.returncode == 130
-    assert b"resumes from" in words
+    assert os.fsencode(results) in words
     assert not list(temporary.glob("grading-*"))
     assert 0 < len(list(results.glob("*.json"))) < len(students[1])
     assert command(*options).status == 1
@@ -151,13 +153,14 @@ def only_job(grader):
         return grader.create_job(hand_in)
 
 
-def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
+def test_a_notebook_that_does_not_load_needs_a_look(tmp_path, snapshot):
     cells = [{"cell_type": "code", "source": "class Gossip(Device):\n  a = 1\n b = 2"}]
     (tmp_path / "in").mkdir()
     (tmp_path / "in" / "anna.ipynb").write_text(json.dumps({"cells": cells}))
     assert command(*grade_options(tmp_path / "in", tmp_path)).status == 1
     row = rows((tmp_path / "grades.csv").read_text("utf-8-sig"))["anna"]
-    assert (row["total"], "anna.ipynb does not load" in row["note"]) == ("", True)
+    assert (row["total"], "anna.ipynb" in row["note"]) == ("", True)
+    assert row["note"] == snapshot
 
 
 def test_a_stored_result_is_valid_until_the_submission_changes(handed_in):
@@ -193,10 +196,12 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
         times == 1,
     )
     assert row["points"] == ("11" if times == 1 else "")
-    assert row["note"].startswith("not graded: ") == (times == 2)
+    assert row["status"] == ("graded" if times == 1 else "not graded")
 
 
-def test_a_full_disk_is_named_with_those_who_are_not_graded(handed_in, tmp_path, monkeypatch):
+def test_a_full_disk_is_named_with_those_who_are_not_graded(
+    handed_in, tmp_path, monkeypatch, snapshot
+):
     def full(entry, folder):
         raise OSError(errno.ENOSPC, "No space left on device")
 
@@ -204,8 +209,11 @@ def test_a_full_disk_is_named_with_those_who_are_not_graded(handed_in, tmp_path,
     handed_in(RIGHT)
     status, out, err = command(*grade_options(tmp_path / "in", tmp_path))
     assert status == 1
-    assert "anna: not graded: No space left on device" in out
-    assert err.splitlines()[-1] == "Not graded, run the same command again: anna"
+    row = rows((tmp_path / "grades.csv").read_text("utf-8-sig"))["anna"]
+    assert row["status"] == "not graded"
+    assert "anna" in find_lines(out, "No space left on device")
+    assert "anna" in err.splitlines()[-1]
+    assert err.splitlines()[-1] == snapshot
 
 
 def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
@@ -213,6 +221,6 @@ def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     (record,) = graded.grade_and_store([only_job(graded)], 1)
     report = graded.build_report(record, load_cases(1))
     words = next(verdict.evidence.replay for verdict in report.verdicts if verdict.evidence)
-    status, out, err = command(*words_of(words)[2:])
-    assert ("replayed from" in out, "does something else" in out + err) == (True, False)
+    status, out, _ = command(*words_of(words)[2:], "--json")
+    assert ("--replay" in words, json.loads(out)["departure"]) == (True, "")
     assert status == 1  # everybody waits for ever, as when it was graded

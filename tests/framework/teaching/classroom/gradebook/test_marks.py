@@ -8,7 +8,7 @@ import openpyxl
 import pytest
 
 from emulators.teaching.classroom.sheets import read_table, write_workbook
-from tests.framework.command_line import command
+from tests.framework.teaching.classroom.gradebook import test_class
 from tests.framework.teaching.classroom.gradebook.test_class import (  # noqa: F401
     ALL,
     ONE,
@@ -17,6 +17,12 @@ from tests.framework.teaching.classroom.gradebook.test_class import (  # noqa: F
     rows,
     runs,
     small_framework,
+)
+from tests.framework.teaching.classroom.messages import (
+    find_lines,
+    find_numbers,
+    read_table_rows,
+    read_total,
 )
 from tests.framework.teaching.grading.reports.test_pages import read
 
@@ -33,14 +39,14 @@ SHEET = Path("grades.marks/marks.csv")
 
 
 @pytest.fixture(autouse=True)
-def first_output(runs, small_framework):  # noqa: F811
+def first_grading(runs, small_framework):  # noqa: F811
     Path("course.toml").write_text('[points.1]\n"task 3.1" = 3\n')
     hand_in(FILES)
-    return grade().out
+    return grade()
 
 
 def grade(*options):
-    return command("grade", "--course", ".", "--lecture", 1, "--submissions", "in.zip", *options)
+    return test_class.grade("--course", ".", *options)
 
 
 def mark(file="anna.csv", source=SHEET, comment="", **marks):
@@ -71,21 +77,22 @@ def get_totals():
 
 
 def read_page(name="Ida Holm_7"):
-    return read(Path(f"grades.results/{name}.html").read_text("utf-8"))
+    return Path(f"grades.results/{name}.html").read_text("utf-8")
 
 
 @pytest.mark.slow
-def test_the_sheet_names_each_students_other_files(first_output):
-    assert f"To mark by hand: {SHEET}" in first_output
+def test_the_sheet_names_each_students_other_files(first_grading, snapshot):
+    assert find_lines(first_grading.out, SHEET.as_posix()) == snapshot
     header, bo, ida = read_table(SHEET).rows
     assert header[3:] == ["other files", "task 3.1 (of 3)", "comment"]
     assert (bo[3], ida[3], rows()["Ida Holm_7"]["other files"]) == ("", "proof.pdf", "proof.pdf")
 
 
 @pytest.mark.slow
-def test_a_class_without_any_marks_has_no_grades_and_no_long_list(first_output):
-    assert "2 need marks" in first_output
-    assert "To look at" not in first_output
+def test_a_class_without_any_marks_has_no_grades_and_no_long_list(first_grading, snapshot):
+    assert first_grading.summary == snapshot
+    assert [row["status"] for row in rows().values()] == ["needs marks", "needs marks"]
+    assert [name for name in rows() if name in first_grading.out] == []
     assert (get_totals(), grade().status) == (["", ""], 1)
 
 
@@ -94,7 +101,7 @@ def test_marks_from_two_assistants_count():
     mark("ben.xlsx", Bo=0)
     status, out, _ = grade()
     assert (status, get_totals(), rows()["Ida Holm_7"]["of"]) == (0, ["2", "15.5"], "14")
-    assert "To look at" not in out
+    assert [name for name in rows() if name in out] == []
     assert sorted(file.name for file in SHEET.parent.iterdir()) == [
         "anna.csv",
         "ben.xlsx",
@@ -104,64 +111,63 @@ def test_marks_from_two_assistants_count():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("first", "second", "reason"),
-    [
-        ("", "", "no mark for task 3.1"),
-        ("2", "1", "conflict: “2” (anna.csv, row 3) and “1” (ben.csv, row 3)"),
-        ("4", "", "“4” (anna.csv, row 3) for task 3.1 is no number from 0 to 3"),
-        ("-1", "", "is no number"),
-        ("2", "2/3", "is no number"),
-    ],
+    ("first", "second"),
+    [("", ""), ("2", "1"), ("4", ""), ("-1", ""), ("2", "2/3")],
+    ids=["missing", "conflict", "too high", "negative", "fraction"],
 )
-def test_a_missing_conflicting_or_impossible_mark_gives_no_grade(first, second, reason):
+def test_a_missing_conflicting_or_impossible_mark_gives_no_grade(first, second, snapshot):
     mark("anna.csv", Ida=first, Bo="1")
     mark("ben.csv", Ida=second, Bo="1.0")
-    assert reason in grade().out
+    assert grade().get_note("Ida Holm_7") == snapshot
     assert get_totals() == ["3", ""]
     assert list(fill()) == ["Bo"]
 
 
-def test_marks_count_before_the_cap_and_add_after_it():
+def test_marks_count_before_the_cap_and_add_after_it(snapshot):
     mark(Ida="3", Bo="0", comment="Why <b>?")
     decide('[students.7]\nadd = -3\nreason = "late"')
     ida = fill()["Ida"]
     assert (ida["Grade"], rows()["Ida Holm_7"]["in the sheet"]) == ("11", "11")
-    assert "marked by hand: 3 of 3 points. Why &lt;b&gt;?" in ida["Feedback comments"]
+    assert "Why &lt;b&gt;?" in ida["Feedback comments"]
+    assert ida["Feedback comments"] == snapshot
     page = read_page()
-    assert "Total: 11 of 14 points" in page
-    assert "cases 11 of 11 Bonus cases 2 of 2 Task 3.1, marked by hand 3 of 3" in page
-    assert "late −3 Total before the cap 13 Points above" in page
-    assert "deduction −2 Total 11 of 14 points" in page
-    assert "Why <b>?" in page
+    assert read_total(page) == [11, 14]
+    calculation = read_table_rows(page, "calculation")
+    amounts = [find_numbers(amount) for _, amount in calculation]
+    assert amounts == [[11, 11], [2, 2], [3, 3], [3], [13], [2], [11, 14]]
+    assert [" | ".join(row) for row in calculation] == snapshot
+    assert "Why <b>?" in read(page)
 
 
 @pytest.mark.slow
-def test_marks_count_in_the_maximum_that_is_scaled():
+def test_marks_count_in_the_maximum_that_is_scaled(snapshot):
     mark(Ida="0", Bo="1")
     assert fill("--scale", maximum=100)["Bo"]["Grade"] == "21.43"
-    assert "in the lecture's points 3 of 14 points Total, converted" in read_page("Bo Łund_8")
+    calculation = read_table_rows(read_page("Bo Łund_8"), "calculation")[-2:]
+    assert [find_numbers(amount) for _, amount in calculation] == [[3, 14], [21.43, 100]]
+    assert [" | ".join(row) for row in calculation] == snapshot
 
 
 @pytest.mark.slow
-def test_a_changed_mark_is_in_the_history():
+def test_a_changed_mark_is_in_the_history(snapshot):
     mark(Ida="3", Bo="0")
     grade()
     mark(Ida="2", Bo="0")
-    change = "from 16 to 15, after new marks (task 3.1 -1)"
-    assert change in grade().out
+    change = grade().changes["Ida Holm_7"]
+    assert {16, 15} <= set(find_numbers(change))
     log = Path("grades.results/changes.txt").read_text("utf-8")
-    assert change in log
-    assert "from no grade to 16, after new marks" in log
+    entries = [line.partition("Ida Holm_7")[2] for line in log.splitlines() if "Ida" in line]
+    assert (len(entries), change in entries[-1]) == (2, True)
+    assert [entry.lstrip(": ") for entry in entries] == snapshot
 
 
-def test_a_mark_that_comes_back_after_a_resubmission_does_not_count():
+def test_a_mark_that_comes_back_after_a_resubmission_does_not_count(snapshot):
     hand_in(FILES | {f"{IDA}/proof.pdf": "%PDF, better"})
     grade()
     mark(Ida="1", Bo="0")
-    assert (
-        "earlier version, with “1” (anna.csv, row 3): mark the new one in marks-2.csv"
-        in grade().out
-    )
+    note = grade().get_note("Ida Holm_7")
+    assert (get_totals(), "anna.csv" in note, "marks-2.csv" in note) == (["2", ""], True, True)
+    assert note == snapshot
     mark("marks-2.csv", SHEET.with_name("marks-2.csv"), Ida="3")
     grade()
     assert get_totals() == ["2", "16"]
@@ -188,19 +194,20 @@ def test_a_sheet_in_the_code_page_of_windows_keeps_its_marks():
 
 
 @pytest.mark.slow
-def test_marks_for_a_name_that_lost_a_letter_are_refused():
+def test_marks_for_a_name_that_lost_a_letter_are_refused(snapshot):
     mark(Bo="2")
     path = SHEET.with_name("anna.csv")
     path.write_bytes(path.read_text("utf-8").encode("cp1252", "replace"))
-    status, _, err = grade()
-    assert (status, "Bo ?und" in err, "as CSV UTF-8" in err) == (2, True, True)
+    message = grade().refusal
+    assert ("Bo ?und" in message, "UTF-8" in message) == (True, True)
+    assert message == snapshot
 
 
 @pytest.mark.slow
-def test_a_total_needs_no_marks_and_replaces_them():
+def test_a_total_needs_no_marks_and_replaces_them(snapshot):
     mark(Ida="1")
     decide('[students.7]\ntotal = 5\nreason = "oral"\n[students.8]\ntotal = 6\nreason = "oral"')
-    assert "your total replaces its marks of 1 point" in grade().out
+    assert find_lines(grade().out, "Ida Holm_7") == snapshot
     assert get_totals() == ["6", "5"]
 
 
@@ -214,31 +221,34 @@ def test_work_on_paper_alone_is_marked_after_a_decision():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("text", "message"),
+    "text",
     [
-        ("name,task 3.1\nIda Hol,1\n", "row 2: there is no submission from Ida Hol"),
-        ("name,task 3.1\n,1\n", "row 2: it names no student"),
-        ("name,task 2\nIda Holm,1\n", 'under "task 2", but course.toml has task 3.1'),
-        ("name,task 3.1 (Ben)\nIda Holm,1\n", 'under "task 3.1 (Ben)"'),
-        ("name,task 3.1 (of 2)\nIda Holm,1\n", "out of 2 for task 3.1, which is now worth 3"),
-        ("name,task 3.1,Task 3.1\nIda Holm,1,2\n", "two columns"),
-        ("name,points\nIda Holm,1\n", "no column for a task"),
-        ("who,task 3.1\nIda Holm,1\n", 'needs a column "submission"'),
+        pytest.param("name,task 3.1\nIda Hol,1\n", id="unknown name"),
+        pytest.param("name,task 3.1\n,1\n", id="no name"),
+        pytest.param("name,task 2\nIda Holm,1\n", id="unknown task"),
+        pytest.param("name,task 3.1 (Ben)\nIda Holm,1\n", id="longer header"),
+        pytest.param("name,task 3.1 (of 2)\nIda Holm,1\n", id="other maximum"),
+        pytest.param("name,task 3.1,Task 3.1\nIda Holm,1,2\n", id="task twice"),
+        pytest.param("name,points\nIda Holm,1\n", id="no task"),
+        pytest.param("who,task 3.1\nIda Holm,1\n", id="no column of names"),
     ],
 )
-def test_a_sheet_whose_marks_would_be_lost_is_refused(text, message):
+def test_a_sheet_whose_marks_would_be_lost_is_refused(text, snapshot):
     SHEET.with_name("mine.csv").write_text(text)
-    status, _, err = grade()
-    assert (status, message in " ".join(err.split())) == (2, True)
+    message = grade().refusal
+    assert "mine.csv" in message
+    assert message == snapshot
 
 
 @pytest.mark.slow
-def test_a_workbook_with_marks_on_another_tab_is_refused():
+def test_a_workbook_with_marks_on_another_tab_is_refused(snapshot):
     mark("anna.xlsx", Ida="1")
     book = openpyxl.load_workbook(SHEET.with_name("anna.xlsx"))
     book.copy_worksheet(book.active)
     book.save(SHEET.with_name("anna.xlsx"))
-    assert "several tabs" in grade().err
+    message = grade().refusal
+    assert "anna.xlsx" in message
+    assert message == snapshot
 
 
 @pytest.mark.slow
@@ -246,15 +256,16 @@ def test_a_sheet_in_a_subfolder_counts():
     (SHEET.parent / "ben").mkdir()
     (SHEET.parent / "ben" / "marks.csv").write_text("name,task 3.1\nIda Holm,2\n")
     mark(Ida="1")
-    assert "“2” (ben/marks.csv, row 2)" in grade().out
+    assert "ben/marks.csv" in grade().get_note("Ida Holm_7")  # It conflicts with the other.
+    assert rows()["Ida Holm_7"]["status"] == "needs marks"
 
 
 @pytest.mark.slow
 def test_a_private_column_does_not_reach_the_student():
     SHEET.with_name("mine.csv").write_text("name,task 3.1,my comment\nIda Holm,1,copied?\n")
     grade()
-    assert "Total: 14" in read_page()
-    assert "copied" not in read_page()
+    assert read_total(read_page()) == [14, 14]
+    assert "copied" not in read(read_page())
 
 
 @pytest.mark.slow

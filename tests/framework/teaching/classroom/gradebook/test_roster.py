@@ -2,20 +2,29 @@
 
 import csv
 import io
+import re
 import zipfile
 from pathlib import Path
 
 import pytest
 
+from emulators.teaching.grading.grades import Concern
 from tests.framework.teaching.classroom.gradebook.test_class import (  # noqa: F401
     ALL,
     ONE,
     decide,
+    find_resubmissions,
     grade,
     hand_in,
     rows,
     runs,
     small_framework,
+)
+from tests.framework.teaching.classroom.messages import (
+    find_lines,
+    find_numbers,
+    read_table_rows,
+    read_total,
 )
 from tests.framework.teaching.grading.reports.test_pages import read
 
@@ -61,14 +70,16 @@ def test_a_decision_may_name_a_student_without_a_submission(name):
     assert read_filled() == ["11", "8"]
 
 
-def test_a_partner_gets_the_grade_and_the_report():
+def test_a_partner_gets_the_grade_and_the_report(snapshot):
     hand_in(TEAM)
     decide(PAIR)
-    status, out, _ = run(CANVAS, "--feedback", "back.zip")
-    assert (status, read_filled(), list_feedback()) == (0, ["11", "11"], list(TEAM))
-    assert "perhaps a group" not in out
-    page = read(Path("grades.results/Lund, Bo (4002).html").read_text("utf-8"))
-    assert "Total: 11 of 11 points · 10 passed The submission that counted: red" in page
+    grading = run(CANVAS, "--feedback", "back.zip")
+    assert (grading.status, read_filled(), list_feedback()) == (0, ["11", "11"], list(TEAM))
+    assert [row.concerns for row in grading.result.grades] == [{}, {}]
+    page = Path("grades.results/Lund, Bo (4002).html").read_text("utf-8")
+    assert read_total(page) == [11, 11]
+    paragraphs = map(read, re.findall("<p>.*?</p>", page))
+    assert next(text for text in paragraphs if re.search(r"\bred\b", text)) == snapshot
 
 
 @pytest.mark.slow
@@ -86,9 +97,11 @@ def test_a_partners_add_comes_after_that_of_the_submission(for_both, for_partner
 
 
 @pytest.mark.slow
-def test_a_canvas_group_that_nobody_shares_is_listed():
+def test_a_canvas_group_that_nobody_shares_is_listed(snapshot):
     hand_in(TEAM)
-    assert "red_4001: perhaps a group: give each other member" in run(CANVAS).out
+    grading = run(CANVAS)
+    [red] = grading.result.grades
+    assert find_lines(grading.out, red.concerns[Concern.GROUP]) == snapshot
 
 
 @pytest.mark.slow
@@ -108,17 +121,18 @@ def test_a_decision_can_be_for_an_author_alone():
     decide(PAIR.replace("red", "Ida Holm") + for_ida)
     run(CANVAS, "--feedback", "back.zip")
     assert read_filled() == ["3", "2"]
-    assert b"Total: 3 of" in zipfile.Path("back.zip", upload).read_bytes()
+    assert read_total(zipfile.Path("back.zip", upload).read_text("utf-8")) == [3, 11]
 
 
 @pytest.mark.slow
-def test_a_partners_new_add_beside_a_resubmission_needs_a_look():
+def test_a_partners_new_add_beside_a_resubmission_needs_a_look(snapshot):
     hand_in({"red_4001_9001_exercise1.py": ONE})
     decide(PAIR)
     run(CANVAS)
     hand_in(TEAM)
     decide(f'{PAIR}add = 1\nreason = "appeal"')
-    assert "may have resubmitted since your decision" in run(CANVAS).out
+    assert run(CANVAS).get_note("Lund, Bo (4002)") == snapshot
+    assert find_resubmissions("shared_files") == {"Lund, Bo (4002)": False}
 
 
 @pytest.mark.slow
@@ -128,17 +142,20 @@ def test_a_total_for_work_by_mail_needs_a_look_once_the_group_hands_in():
     decide(MAIL.replace("Cy Ek", "Bo Lund"))
     run(MOODLE.format("Red"))
     hand_in(others | {"Red_58_assignsubmission_file/a.py": ALL})
-    assert "Red_58 may have resubmitted since your decision" in run(MOODLE.format("Red")).out
+    assert "Red_58" in run(MOODLE.format("Red")).get_note("Bo Lund (702)")
+    assert find_resubmissions("shared_files") == {"Bo Lund (702)": False}
 
 
 @pytest.mark.slow
-def test_a_members_change_is_listed_when_their_decision_comes_and_goes():
+def test_a_members_change_is_listed_when_their_decision_comes_and_goes(snapshot):
     hand_in({"Red_58_assignsubmission_file/a.py": ONE})
     run(MOODLE.format("Red"))
     decide('[students."Bo Lund"]\nadd = 1\nreason = "appeal"')
-    assert "Bo Lund (702): changed from 2 to 3, after a new" in run(MOODLE.format("Red")).out
+    arrival = run(MOODLE.format("Red")).changes["Bo Lund (702)"]
     decide("")
-    assert "for Bo Lund (702) from 3 to 2, after the removal" in run(MOODLE.format("Red")).out
+    removal = run(MOODLE.format("Red")).changes["Red_58"]
+    assert (set(find_numbers(arrival)), set(find_numbers(removal))) == ({2, 3}, {702, 3, 2})
+    assert [arrival, removal] == snapshot
     assert not Path("grades.results/Bo Lund (702).html").exists()
 
 
@@ -153,7 +170,9 @@ def test_a_member_with_a_folder_of_their_own_gets_neither_grade():
 def test_an_author_without_a_row_is_reported_although_a_partner_has_one():
     hand_in({"dalida_4009_9001_exercise1.py": ALL})
     decide(PAIR.replace("red", "4009"))
-    assert "Enter by hand: 11 for dalida" in run(CANVAS).out
+    status, out, _ = run(CANVAS)
+    assert (status, read_filled()) == (1, ["11"])
+    assert 11 in find_numbers(find_lines(out, "dalida"))
 
 
 def test_a_column_of_partners_does_not_swap_their_grades():
@@ -163,22 +182,26 @@ def test_a_column_of_partners_does_not_swap_their_grades():
 
 
 @pytest.mark.slow
-def test_a_partner_follows_a_resubmission():
+def test_a_partner_follows_a_resubmission(snapshot):
     hand_in({"red_4001_9001_exercise1.py": ONE})
     decide(PAIR)
     run(CANVAS)
     hand_in(TEAM)
-    assert "Lund, Bo (4002): changed from 2 to 13, after a new file" in run(CANVAS).out
+    assert run(CANVAS).changes["Lund, Bo (4002)"] == snapshot
+    assert rows()["Lund, Bo (4002)"]["total"] == "13"
 
 
 @pytest.mark.slow
-def test_a_partners_add_needs_a_look_after_a_resubmission():
+def test_a_partners_add_needs_a_look_after_a_resubmission(snapshot):
     hand_in({"red_4001_9001_exercise1.py": ONE})
     decide(f'{PAIR}add = 1\nreason = "appeal"')
     run(CANVAS)
     hand_in(TEAM)
     for _ in range(2):
-        assert "red_4001 has resubmitted since your decision" in run(CANVAS).out
+        note = run(CANVAS).get_note("Lund, Bo (4002)")
+        assert find_resubmissions("shared_files") == {"Lund, Bo (4002)": True}
+    assert "red_4001" in note
+    assert note == snapshot
     decide(f'{PAIR}add = 1\nreason = "the appeal"')
     assert run(CANVAS).status == 0
 
@@ -190,7 +213,8 @@ def test_a_decision_needs_a_look_once_its_student_hands_in(decision):
     decide(decision)
     run(CANVAS)
     hand_in(TEAM | {"ekcy_4003_9002_exercise1.py": ONE})
-    assert "resubmitted since your decision" in run(CANVAS).out
+    run(CANVAS)
+    assert list(find_resubmissions()) == ["ekcy_4003"]
     assert read_filled() == ["11"]
 
 
@@ -204,36 +228,38 @@ def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("text", "message"),
+    "text",
     [
-        ('[students.red]\nsame_as = "4001"', "names this very submission"),
-        (PAIR + MAIL.replace("Cy Ek", "4001"), "4001 may be red_4001 or Holm, Ida (4001)"),
-        (PAIR.replace("red", "Ida Holm") + MAIL.replace("Cy Ek", "Ida Holm"), "name a submission"),
-        (PAIR.replace("red", "blue"), "no submission from blue, nor a row in the sheet"),
-        (PAIR.replace("red", "4003"), "the download has nothing from Ek, Cy"),
-        (PAIR + '[students.4003]\nsame_as = "4002"', "shares the submission red_4001"),
-        (PAIR + 'total = 1\nreason = "a"', "not with total or file"),
-        ('[students.4001]\nadd = 1\nreason = "a"', "4001 may be red_4001 or"),
-        ('[students.4002]\nadd = -1\nreason = "a"', "no submission to add to"),
-        (PAIR + "add = 1", "the reason is missing"),
-        ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs the name of a submission"),
+        pytest.param('[students.red]\nsame_as = "4001"', id="itself"),
+        pytest.param(PAIR + MAIL.replace("Cy Ek", "4001"), id="total for group or member"),
+        pytest.param(
+            PAIR.replace("red", "Ida Holm") + MAIL.replace("Cy Ek", "Ida Holm"),
+            id="member with a decision",
+        ),
+        pytest.param(PAIR.replace("red", "blue"), id="unknown name"),
+        pytest.param(PAIR.replace("red", "4003"), id="no submission"),
+        pytest.param(PAIR + '[students.4003]\nsame_as = "4002"', id="chain"),
+        pytest.param(PAIR + 'total = 1\nreason = "a"', id="with a total"),
+        pytest.param('[students.4001]\nadd = 1\nreason = "a"', id="add for group or member"),
+        pytest.param('[students.4002]\nadd = -1\nreason = "a"', id="add without work"),
+        pytest.param(PAIR + "add = 1", id="no reason"),
+        pytest.param('[students.4003]\nfile = "a.py"\nreason = "a"', id="file without work"),
     ],
 )
-def test_a_mistake_in_sharing_is_refused(text, message):
+def test_a_mistake_in_sharing_is_refused(text, snapshot):
     hand_in(TEAM)
     decide(text)
-    status, _, err = run(CANVAS)
-    assert (status, message in " ".join(err.split())) == (2, True)
+    message = run(CANVAS).refusal
+    assert "grades.toml" in message
+    assert message == snapshot
 
 
 @pytest.mark.slow
 def test_a_name_that_an_absent_namesake_has_too_is_refused():
     hand_in({"Cy Ek_701_assignsubmission_file/a.py": ALL})
     decide(MAIL)
-    assert (
-        "may be Cy Ek_701 or Participant 703"
-        in run(MOODLE.format("").replace("Ida Holm", "Cy Ek")).err
-    )
+    message = run(MOODLE.format("").replace("Ida Holm", "Cy Ek")).refusal
+    assert ("Cy Ek_701" in message, "Participant 703" in message) == (True, True)
 
 
 @pytest.mark.slow
@@ -307,13 +333,17 @@ def test_rows_that_fit_a_folder_by_chance_share_no_grade(folder, sheet):
 
 
 @pytest.mark.slow
-def test_the_overview_shows_who_has_no_grade():
+def test_the_overview_shows_who_has_no_grade(snapshot):
     hand_in(TEAM)
     decide(PAIR)
     run(CANVAS)
-    page = read(Path("grades.html").read_text("utf-8"))
-    assert "Ek, Cy no submission Lund, Bo same as red_4001 11 2 13 11 graded" in page
-    assert "red Holm, Ida; Lund, Bo 11" in page
+    cy, bo, red = read_table_rows(Path("grades.html").read_text("utf-8"), "student-table")
+    assert cy[:-1] == ["Ek, Cy", "", "", "", ""]
+    assert cy[-1] == snapshot
+    assert bo[0] == f"Lund, Bo {rows()['Lund, Bo (4002)']['decision']}"
+    assert "red_4001" in bo[0]
+    assert red[0] == "red Holm, Ida; Lund, Bo"
+    assert bo[1:] == red[1:] == ["11", "2", "13", "11", "graded"]
     assert list(rows()) == ["Lund, Bo (4002)", "red_4001"]
 
 
@@ -337,7 +367,8 @@ def test_a_total_needs_a_look_if_a_resubmission_has_another_name(sheet, name, be
     decide(MAIL.replace("Cy Ek", name) + partner)
     run(sheet)
     hand_in(others | {after: ALL})
-    assert "has resubmitted since your decision" in run(sheet).out
+    run(sheet)
+    assert list(find_resubmissions().values()) == [True]
 
 
 @pytest.mark.slow
@@ -350,13 +381,14 @@ def test_a_members_reason_stays_private_if_the_other_member_is_contested():
 
 
 @pytest.mark.slow
-def test_a_contested_group_is_reported_while_a_member_has_no_grade():
+def test_a_contested_group_is_reported_while_a_member_has_no_grade(snapshot):
     hand_in({"red/a.py": ALL, "bo/a.py": ONE})
     decide('[students.ida]\nsame_as = "red"')
     sheet = "Name,Login,Team,Points\nI H,ida,red,\nB L,bo,red,\nC E,cy,red,\n"
-    assert (
-        "several submissions match one row: bo, red" in run(sheet, "--grade-column", "Points").out
-    )
+    status, out, _ = run(sheet, "--grade-column", "Points")
+    assert (status, read_filled("Points")) == (1, ["13", "", ""])
+    [line] = re.findall(r".*\bbo\b.*\bred\b.*", out)
+    assert line == snapshot
 
 
 @pytest.mark.slow
@@ -364,7 +396,8 @@ def test_an_authors_own_decision_is_listed_as_a_change():
     hand_in({"Ida Holm_701_assignsubmission_file/a.py": ONE})
     run(MOODLE.format(""))
     decide('[students.701]\nsame_as = "Ida Holm"\nadd = 1\nreason = "appeal"')
-    assert "Ida Holm (701): changed from 2 to 3" in run(MOODLE.format("")).out
+    assert set(find_numbers(run(MOODLE.format("")).changes["Ida Holm (701)"])) == {2, 3}
+    assert rows()["Ida Holm (701)"]["total"] == "3"
 
 
 @pytest.mark.slow
@@ -373,5 +406,5 @@ def test_a_total_for_a_row_with_only_a_name_needs_a_look_once_its_student_hands_
     decide(MAIL)
     for files in (others, others | {"Ek_Cy_cek_6023/a.py": ALL}):
         hand_in(files)
-        out = run("Name,Points\nIda Holm,\nBo Lund,\nCy Ek,\n", "--grade-column", "Points").out
-    assert "has resubmitted since your decision" in out
+        run("Name,Points\nIda Holm,\nBo Lund,\nCy Ek,\n", "--grade-column", "Points")
+    assert find_resubmissions() == {"Ek_Cy_cek_6023": True}
