@@ -1,7 +1,6 @@
 """Everything a button does, without a window; what runs in which thread."""
 
 import gc
-import os
 import re
 import threading
 
@@ -9,6 +8,7 @@ import pytest
 
 from emulators.engine.simulation import watchdog
 from emulators.execution.runs.run import in_steps, save_recording
+from emulators.support.base.errors import Unresponsive
 from emulators.ui.window.model.garbage_collector import get_garbage_collector
 from emulators.ui.window.model.run_thread import RunThread
 from emulators.ui.window.model.session import NO_SELECTION, Session
@@ -133,7 +133,7 @@ def impatient(monkeypatch):
         (
             "def print_result",
             "def appearance(self): Endless().__repr__()\n    def print_result",
-            "appearance",
+            str(Unresponsive()),
         ),
         ("self.leader = None", "self.leader = Endless(4711)", "4711"),
     ],
@@ -262,8 +262,9 @@ def test_python_collects_again_when_the_last_run_has_ended(begin):
 
 
 def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that(
-    app, tmp_path, snapshot
+    app, tmp_path, monkeypatch, snapshot
 ):
+    monkeypatch.chdir(tmp_path)
     recording = tmp_path / "run.jsonl"
     recorded_config, stepper = in_steps(config(tmp_path))
     stepper.go_to(4)
@@ -278,4 +279,4 @@ def test_a_window_that_starts_with_a_recording_of_another_program_says_only_that
     session.close()
     assert missing.values == [str(recording)]
     (problem,) = problems.values
-    assert problem.replace(f"{tmp_path}{os.sep}", "") == snapshot
+    assert problem.replace(str(recording), recording.name) == snapshot

@@ -318,6 +318,11 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     assert left != right
 
 
+def find_longest_shared_text(first, second):
+    match = SequenceMatcher(None, first, second, autojunk=False).find_longest_match()
+    return first[match.a : match.a + match.size]
+
+
 @pytest.mark.slow
 def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(walk, tmp_path):
     named = ("--lecture", 4, "--algorithm", "Maekawa", "--devices", 2, "--strategy", "bfs")
@@ -328,9 +333,10 @@ def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(wa
     shown.do("avoid_violation")
     ((_, _, left, right),) = compared.values
     note = shown.noted.values[-1]
-    match = SequenceMatcher(None, note, printed, autojunk=False).find_longest_match()
-    assert numbers_in(note[match.a : match.a + match.size]) == numbers_in(note) != []
-    assert match.size > len(note) / 2
+    # The window and the command put different words around the same description of the order.
+    order = find_longest_shared_text(note, printed)
+    assert len(order) > len(note) / 2
+    assert numbers_in(order) == numbers_in(note) != []
     assert [any(row.kind == "enter" for row in rows) for rows in (left, right)] == [False, True]
 
 

@@ -413,6 +413,7 @@ def test_a_deadlock_points_to_the_device_that_has_returned_without_answering(ope
     shown = opened(SILENT_PARTNER, devices=2)
     press(shown, Qt.Key.Key_Return)
     focus = shown.session.snapshot.step.failure.focus
-    (row, note), *_ = focus.notes
+    (row, note), *other_notes = focus.notes
     assert (shown.session.events[row].device, row in focus.guilty) == (1, True)
+    assert note not in [text for _, text in other_notes]
     assert note == snapshot
