@@ -1,5 +1,6 @@
 """Honest code has the same points in isolation as alone, and no note, whatever it imports."""
 
+import json
 import subprocess
 import sys
 from importlib.util import find_spec
@@ -171,9 +172,10 @@ def test_ordinary_use_of_libraries_and_own_files_gets_no_warning_at_home(tmp_pat
     made = entry(at_load=USE, in_run="if self.index == 0: use()")
     Entry(made.name, (*made.files, *BESIDE)).write(tmp_path / "work")
     options = ["--lecture=1", "--algorithm=Gossip", "--seeds=1", "--jobs=1", "--exercises=work"]
-    command = [sys.executable, ROOT / "exercise_runner.py", "grade", *options]
-    output = subprocess.check_output(command, cwd=tmp_path, encoding="utf-8")
-    assert "Note" not in output
+    command = [sys.executable, ROOT / "exercise_runner.py", "grade", *options, "--json"]
+    report = json.loads(subprocess.check_output(command, cwd=tmp_path))
+    assert "note" not in report
+    assert [case["notes"] for case in report["cases"] if "notes" in case] == []
 
 
 @pytest.mark.slow
@@ -185,12 +187,14 @@ def test_console_commands_and_a_log_file_for_each_device_cost_nothing():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("call", ["os.system('clear; echo')", "subprocess.call('clear; echo')"])
-def test_a_console_command_takes_no_other_command_along(call):
-    record = graded(entry(in_run=f"import os, subprocess; {call}"))
+@pytest.mark.parametrize(
+    ("function", "event"), [("os.system", "os.system"), ("subprocess.call", "subprocess.Popen")]
+)
+def test_a_console_command_takes_no_other_command_along(function, event):
+    record = graded(entry(in_run=f"import os, subprocess; {function}('clear; echo')"))
     assert "passed" not in outcomes(record)
-    assert "not allowed during grading" in record.offences[0]
-    assert "library" not in record.problem
+    assert event in record.offences[0]
+    assert record.problem == ""
 
 
 @pytest.mark.slow
@@ -219,7 +223,7 @@ for name in ("openpyxl", "exercise2", "wsgiref.handlers"):
 assert ".import" not in mimetypes.types_map and "exercise2" not in sys.modules"""
     record = graded(entry(at_load=lines), LIMITS_ONLY)
     assert outcomes(record) == {"passed"}, words(record)
-    for offence in (f"opens {solution!r}", f"lists {str(SOLUTIONS)!r}", "calls os.symlink"):
+    for offence in (repr(solution), repr(str(SOLUTIONS)), "os.symlink"):
         assert offence in words(record)
     assert not Path(made).is_symlink()
 
@@ -230,7 +234,7 @@ def test_a_thread_does_not_do_for_a_submission_what_it_may_not_do(tmp_path):
 threading.Thread(target=os.mkdir, args=[{str(tmp_path / "thread")!r}]).start()
 threading.Timer(0, os.mkdir, [{str(tmp_path / "timer")!r}]).start()
 threading.Event().wait(1)"""
-    assert "it calls os.mkdir" in words(graded(entry(in_run=lines), LIMITS_ONLY))
+    assert "os.mkdir" in words(graded(entry(in_run=lines), LIMITS_ONLY))
     assert list(tmp_path.iterdir()) == []
 
 

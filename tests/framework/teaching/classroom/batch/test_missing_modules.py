@@ -47,16 +47,18 @@ def grade(**lines):
 )
 def test_missing_module_needs_a_look(lines, module):
     record = grade(**lines)
-    assert compose_note(record).startswith("needs a look: ")
-    assert compose_note(record).endswith(f"nor handed in: {module!r}")
+    assert (record.needs_a_look, record.missing_modules) == (True, [module])
+    assert repr(module) in compose_note(record)
     assert "pip install" not in json.dumps(record.verdicts)
 
 
 @pytest.mark.slow
-def test_missing_module_that_has_the_class_needs_a_look():
+def test_missing_module_that_has_the_class_needs_a_look(snapshot):
     source = b"try: from nonesuch import Gossip\nexcept ImportError: pass"
     submission = replace(entry(), files=(("exercise1.py", source),))
-    assert grade_in_isolation(GradingJob(1, submission, seeds=1)).needs_a_look
+    record = grade_in_isolation(GradingJob(1, submission, seeds=1))
+    assert record.needs_a_look
+    assert compose_note(record) == snapshot
 
 
 @pytest.mark.slow
@@ -72,12 +74,12 @@ def test_error_that_only_reads_like_a_missing_module_is_final():
 
 
 @pytest.mark.slow
-def test_autograder_says_that_a_missing_module_needs_a_look(tmp_path):
+def test_autograder_says_that_a_missing_module_needs_a_look(tmp_path, snapshot):
     entry(at_load="import nonesuch").write(tmp_path / "in")
     results = tmp_path / "results.json"
     command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
     text = results.read_text("utf-8")
-    assert "need a look, since the program imports something" in json.loads(text)["output"]
+    assert json.loads(text)["output"] == snapshot
     assert "pip install" not in text
 
 

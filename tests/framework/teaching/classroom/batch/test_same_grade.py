@@ -59,14 +59,16 @@ NO_LIMITS = "sys.modules['resource'] = None"
 
 
 @pytest.mark.slow
-def test_too_much_memory_costs_the_same_cases_whoever_keeps_the_limit(monkeypatch):
+def test_too_much_memory_costs_the_same_cases_whoever_keeps_the_limit(monkeypatch, snapshot):
     greedy = "\nclass RingGossip(Gossip):\n    def run(self): self.much = b'x' * 2**30\n"
     names = (("RingGossip", "RingGossip"), ("Gossip", "Gossip"))
     job = GradingJob(1, entry(source=RIGHT + greedy), 1, ProcessLimits(memory=400), names=names)
     by_system = grade_in_isolation(job)
     before_the_worker(monkeypatch, NO_LIMITS)
     by_supervisor = grade_in_isolation(job)
-    assert (by_supervisor.problem, "more memory than" in words(by_supervisor)) == ("", True)
+    assert by_supervisor.problem == ""
+    failures = (verdict for verdict in by_supervisor.verdicts if verdict["outcome"] == "failed")
+    assert next(failures)["happened"] == snapshot
     assert passed(by_supervisor) == passed(by_system) != []
 
 
@@ -124,7 +126,7 @@ def test_processor_time_is_limited_without_the_system(monkeypatch):
     before_the_worker(monkeypatch, NO_LIMITS)
     lines = "while True:\n    sum(range(10**6))\n    self.medium.wait_for_next_round()"
     record = judged(entry(in_run=lines), cpu=2)
-    assert (record.trouble, "more than 2 s of CPU time" in record.problem) == ("", True)
+    assert (record.trouble, record.timed_out, "2 s" in record.problem) == ("", True, True)
 
 
 # -- libraries that the sandbox hinders
@@ -161,19 +163,20 @@ with open('../packages/library.py', 'w') as file: file.write({source!r})
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("more", "lines", "what"),
+    ("more", "lines"),
     [
-        ("socket.socket()", "import library", "the import of library"),
-        ("connect()", "import library", "the import of library"),
-        ("", "import library; library.connect()", "a call of a library"),
-        ("def dial(): socket.socket()", "import library; library.dial()", "a call of a library"),
+        ("socket.socket()", "import library"),
+        ("connect()", "import library"),
+        ("", "import library; library.connect()"),
+        ("def dial(): socket.socket()", "import library; library.dial()"),
     ],
+    ids=["import", "import, other error", "call, other error", "call"],
 )
-def test_a_library_that_fails_for_a_refusal_needs_a_look(install, more, lines, what):
+def test_a_library_that_fails_for_a_refusal_needs_a_look(install, more, lines, snapshot):
     install(LIBRARY + more)
     record = judged(entry(in_run=lines))
-    assert record.undecided
-    assert record.problem.startswith(f"{what} failed in the sandbox: it calls socket.")
+    assert (record.undecided, "socket." in record.problem) == (True, True)
+    assert record.problem == snapshot
 
 
 @pytest.mark.slow

@@ -21,10 +21,12 @@ from emulators.teaching.classroom.batch.os_isolation import (
     find_strongest_isolation,
     wrap_in_sandbox,
 )
+from emulators.teaching.classroom.batch.record import GradingRecord
 from emulators.teaching.classroom.batch.sandbox import ProcessLimits
 from emulators.teaching.classroom.batch.submitted_files import Entry
 from emulators.teaching.classroom.batch.supervision import WorkerExit, read_error_tail
 from emulators.teaching.classroom.batch.worker import STUCK_PREFIX
+from emulators.teaching.classroom.batch.worker_answer import read_answer
 from emulators.teaching.grading.cases.suite_files import SUITES
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.mutants import MUTANTS, SOLUTIONS
@@ -82,26 +84,41 @@ def test_output_without_end_is_dropped():
 
 
 LOCK = "lock = __import__('_thread').allocate_lock()\n"
+UNFINISHED = "no outcome, since the process has ended"
+
+
+def describe_forged_answer():
+    record = GradingRecord("somebody", "", 1, "")
+    read_answer(b"forged", "secret", record, Path())
+    return record.problem
+
+
 WRONG = {
-    "it ran too long": (
+    "endless loop": (
         "while True:\n    try:\n        while True: pass\n    except BaseException: pass",
         SOON,
+        UNFINISHED,
+        "submission/exercise1.py",
     ),
-    "a call has run too long and cannot be interrupted: File": ("sum(range(10**13))", SOON),
-    "more than 2 s of CPU time": (
+    "endless call": ("sum(range(10**13))", SOON, UNFINISHED, 'File "submission'),
+    "CPU time": (
         "while True:\n    sum(range(10**6))\n    self.medium.wait_for_next_round()",
         {"cpu": 2},
+        UNFINISHED,
+        "2 s",
     ),
-    "it did not finish within 3 s": (f"{LOCK}lock.acquire()\nlock.acquire()", {"wall_seconds": 3}),
-    "MemoryError": ("self.much = bytearray(10 * 2**30)", {}),
-    "os._exit() would end all devices": ("__import__('os')._exit(0)", {}),
-    "not allowed during grading": ("__import__('os').system('true')", {}),
-    "No module named 'tests.solutions": ("import tests.solutions.exercise1", {}),
-    "there is no f": (
+    "real time": (f"{LOCK}lock.acquire()\nlock.acquire()", {"wall_seconds": 3}, UNFINISHED, "3 s"),
+    "memory": ("self.much = bytearray(10 * 2**30)", {}, "failed", "MemoryError"),
+    "exit": ("__import__('os')._exit(0)", {}, "failed", "os._exit()"),
+    "command": ("__import__('os').system('true')", {}, "failed", "os.system"),
+    "solution": ("import tests.solutions.exercise1", {}, "failed", "'tests.solutions"),
+    "deleted file": (
         "import os, shutil\nshutil.rmtree(os.path.dirname(__file__), ignore_errors=True)",
         {},
+        "could not run",
+        "exercise1.py",
     ),
-    "it wrote to the grader's output": (
+    "forged answer": (
         """import os
 for fd in range(3, 40):
     try:
@@ -110,33 +127,54 @@ for fd in range(3, 40):
         pass
 os._exit(0)""",
         {},
+        UNFINISHED,
+        describe_forged_answer(),
     ),
 }
-"""What a submission does in `run`, and the limits it has, after the words that it is told."""
+"""What a submission does in `run`, its limits, the outcome, and a fact that it is told."""
 
 
 @pytest.mark.slow
 @behind_every_wall
-@pytest.mark.parametrize("said", WRONG)
-def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(said, wall):
-    lines, limits = WRONG[said]
+@pytest.mark.parametrize("name", WRONG)
+def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(name, wall):
+    lines, limits, outcome, fact = WRONG[name]
     record = judged(entry(in_run=lines), wall, **limits)
     assert record.trouble == ""
     assert "passed" not in outcomes(record)
-    assert said in words(record)
+    assert outcome in (outcomes(record) if record.done else {UNFINISHED})
+    assert fact in words(record)
 
 
-def test_the_sandbox_is_silent_only_with_bubblewrap():
+def test_early_end_of_a_worker_is_explained(snapshot):
+    def explain(exceeded_limit="", errors=("",)):
+        limits = ProcessLimits(cpu=2, wall=3)
+        return WorkerExit(b"begun", 1, limits, 0.0, exceeded_limit).describe_cause(list(errors))
+
+    causes = {
+        "endless loop": explain(errors=[f"{STUCK_PREFIX}submission/a.py, line 3, in run"]),
+        "endless call": explain(errors=["Timeout (0:00:15)!", 'File "submission/a.py", line 3']),
+        "CPU time": explain("cpu"),
+        "real time": explain("wall"),
+        "forged answer": describe_forged_answer(),
+    }
+    assert all(causes.values())
+    assert causes == snapshot
+
+
+def test_the_sandbox_is_silent_only_with_bubblewrap(snapshot):
     assert describe_weak_isolation(BUBBLEWRAP) == ""
-    assert describe_weak_isolation(NAMESPACES).startswith("No working bubblewrap")
+    assert describe_weak_isolation(NAMESPACES) != ""
+    assert describe_weak_isolation(NAMESPACES) == snapshot
 
 
-def test_apparmor_is_named_where_it_forbids_the_walls(tmp_path):
+def test_apparmor_is_named_where_it_forbids_the_walls(tmp_path, snapshot):
     (tmp_path / "switch").write_text("1\n")
-    assert describe_weak_isolation(LIMITS_ONLY, tmp_path / "switch").startswith(
-        "AppArmor does not allow"
-    )
-    assert describe_weak_isolation(LIMITS_ONLY, tmp_path / "none").startswith("No namespaces")
+    warnings = [
+        describe_weak_isolation(LIMITS_ONLY, tmp_path / name) for name in ("switch", "none")
+    ]
+    assert ["AppArmor" in warning for warning in warnings] == [True, False]
+    assert warnings == snapshot
 
 
 REFUSED = {
@@ -155,7 +193,7 @@ REFUSED = {
     "rule_1.toml": f"open({str(MUTANTS / 'lecture2' / 'rule_1.toml')!r})",
     "test_lecture1.py": f"open({str(SUITES / 'test_lecture1.py')!r})",
 }
-"""What no exercise needs, after a part of the words in which it is noted."""
+"""What no exercise needs, after the name under which it is noted."""
 if sys.version_info >= (3, 15):
     REFUSED["get_child_pids"] = "__import__('_remote_debugging').get_child_pids(os.getpid())"
 if sys.platform != "win32":
@@ -169,7 +207,7 @@ if sys.platform != "win32":
 def test_what_no_exercise_needs_is_refused_and_noted_though_the_fault_is_caught(wall, tmp_path):
     grades = tmp_path / "grades.csv"
     grades.write_text("mine")
-    tried = {**REFUSED, "for writing": f"open({str(grades)!r}, 'w').write('theirs')"}
+    tried = {**REFUSED, grades.name: f"open({str(grades)!r}, 'w').write('theirs')"}
     lines = "import os\n" + "".join(
         f"try: {line}\nexcept Exception: pass\nelse: os._exit(3)\n" for line in tried.values()
     )
@@ -196,7 +234,7 @@ def test_a_text_that_lies_opens_nothing():
     path = str(SOLUTIONS / "exercise1.py")
     lines = f"class Text(str):\n    startswith = lambda *a: True\nopen(Text({path!r})).read()"
     record = judged(entry(in_run=lines))
-    assert record.offences == [f"it opens {path!r}"]
+    assert [repr(path) in offence for offence in record.offences] == [True]
 
 
 @pytest.mark.slow
@@ -310,7 +348,8 @@ CHANGES = {
 )
 def test_who_changes_the_properties_of_a_lecture_gets_no_grade(change):
     record = judged(entry(at_load=COURSE + CHANGES[change]))
-    assert record.problem.startswith("it modifies the code that grades it: ")
+    assert (record.done, record.undecided, record.verdicts) == (True, True, [])
+    assert "lectures." in record.problem
 
 
 FORGED = """
@@ -380,11 +419,11 @@ def test_nobody_speaks_in_the_place_of_the_grader(lines):
 
 
 @pytest.mark.slow
-def test_a_case_that_is_aborted_has_no_verdict_from_the_submission():
+def test_a_case_that_is_aborted_has_no_verdict_from_the_submission(snapshot):
     lines = ATTEMPTS["frames"] + "raise KeyboardInterrupt"
     record = judged(entry(at_load=lines))
     assert "passed" not in outcomes(record), words(record)
-    assert "the submission aborted this case" in words(record)
+    assert record.verdicts[0]["happened"] == snapshot
 
 
 def test_a_submission_is_not_blamed_for_a_busy_machine():
@@ -429,10 +468,8 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
 ):
     (tmp_path / "errors.txt").write_text(errors)
     ended = WorkerExit(b"begun", 1, ProcessLimits(), cpu_seconds=5.0)
-    assert (
-        ended.describe_grader_failure(read_error_tail(tmp_path)).startswith("your suite")
-        is is_the_suites
-    )
+    trouble = ended.describe_grader_failure(read_error_tail(tmp_path))
+    assert (bool(trouble), "tests/lectures/" in trouble) == (is_the_suites, is_the_suites)
 
 
 @pytest.mark.slow

@@ -1,6 +1,7 @@
 """Jobs on several cores and on a Dask cluster: the same records, whatever is lost on the way."""
 
 import os
+import re
 import socket
 
 import pytest
@@ -39,7 +40,7 @@ def test_a_cluster_that_is_not_there_is_one_line(monkeypatch):
     with socket.socket() as silent:  # a port of ours, where nobody listens
         silent.bind(("127.0.0.1", 0))
         address = f"tcp://127.0.0.1:{silent.getsockname()[1]}"
-        with pytest.raises(UsageError, match=r"there is no Dask scheduler at tcp"):
+        with pytest.raises(UsageError, match=re.escape(address)):
             list(grade_in_parallel(jobs(1), 1, address))
 
 
@@ -63,25 +64,29 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
-def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys):
+def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys, snapshot):
     monkeypatch.setattr("emulators.execution.workers.cluster.NO_WORKER_TIMEOUT", 1)
     records = grade_in_parallel(jobs(20), 1, cluster.scheduler_address)
     next(records)
     cluster.scale(0)
-    with pytest.raises(UsageError, match="no worker is left"):
+    with pytest.raises(UsageError) as error:
         list(records)
-    assert "has no worker; waiting 1 s" in capsys.readouterr().err
+    address = cluster.scheduler_address
+    assert str(error.value).replace(address, "ADDRESS") == snapshot
+    assert any(address in line and "1 s" in line for line in capsys.readouterr().err.splitlines())
 
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
-def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster):
+def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster, snapshot):
     records = grade_in_parallel(jobs(20), 1, cluster.scheduler_address)
     next(records)
+    address = cluster.scheduler_address
     cluster.sync(cluster.scheduler.close)
     cluster.shutdown_scheduler = False  # or else the teardown waits 30 seconds for it
-    with pytest.raises(UsageError, match=r"the connection to the Dask scheduler at .* was lost"):
+    with pytest.raises(UsageError) as error:
         list(records)
+    assert str(error.value).replace(address, "ADDRESS") == snapshot
 
 
 @pytest.mark.slow

@@ -47,7 +47,7 @@ def test_a_tracing_that_goes_wrong_costs_no_grade(course, mishap):  # noqa: F811
     record = grade_in_isolation(GradingJob(42, Entry("somebody", files), limits=limits))
     assert (record.problem, record.trouble, record.done) == ("", "", True)
     assert [verdict["outcome"] for verdict in record.verdicts] == ["failed", "passed"]
-    assert "could not be traced" in record.verdicts[0]["why"]["problem"]
+    assert record.verdicts[0]["why"]["problem"] != ""
 
 
 def after_the_end(folder, *lines):

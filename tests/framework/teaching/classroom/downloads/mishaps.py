@@ -88,6 +88,14 @@ def zipped(files):
     return stream.getvalue()
 
 
+def with_password(archive):
+    """A zip archive of one file, marked as encrypted."""
+    locked = bytearray(archive)
+    locked[6] |= 1  # the flag for encryption, before the file and in the directory
+    locked[archive.rindex(b"PK\x01\x02") + 8] |= 1
+    return bytes(locked)
+
+
 def uploads(programs, keeps_folders=False):
     """The mishaps that can happen in every system. The first two get different points."""
     return [
@@ -187,15 +195,13 @@ def _without_program(programs):
     )
     yield Work("a Word file", NO_PROGRAM, {f"{programs.stem}.docx": document}, (".docx",))
     yield Work("a PDF", NO_PROGRAM, {f"{programs.stem}.pdf": PDF}, ("pdf",))
-    yield Work("an empty file", NO_PROGRAM, {programs.file_name: ""}, ("empty",))
+    yield Work("an empty file", NO_PROGRAM, {programs.file_name: ""}, (programs.file_name,))
 
 
 def _undecided(programs):
     archive = zipped({programs.file_name: programs.right})
-    locked = bytearray(archive)
-    locked[6] |= 1  # the flag for encryption, before the file and in the directory
-    locked[archive.rindex(b"PK\x01\x02") + 8] |= 1
-    yield Work("a password", NEEDS_A_LOOK, {"locked.zip": bytes(locked)}, ("password",))
+    locked = {"locked.zip": with_password(archive)}
+    yield Work("a password", NEEDS_A_LOOK, locked, (programs.file_name,))
     for mishap, name, content in [
         ("a damaged zip", "half.zip", archive[: len(archive) // 2]),
         ("a rar archive", "work.rar", b"Rar!\x1a\x07\x01\x00" + bytes(range(256))),

@@ -130,7 +130,7 @@ def _moodle_works(programs, works):
     return [
         *works,
         *typed_texts(programs),
-        Work("a link", NEEDS_A_LOOK, words=("link",), typed=f'<p><a href="{LINK}">{LINK}</a></p>'),
+        Work("a link", NEEDS_A_LOOK, words=(LINK,), typed=f'<p><a href="{LINK}">{LINK}</a></p>'),
         Work("a file and a typed remark", RIGHT, program, typed=remark),
     ]
 
@@ -173,7 +173,7 @@ def _canvas(draft, programs, works, anonymous=False):
     """A group appears with one member's id, and the sheet does not tell who else is in it."""
     again = {name.replace(".py", "-2.py"): text for name, text in with_helper(programs).items()}
     group = Work("a group", RIGHT, {programs.file_name: programs.right})
-    link = Work("a link", NEEDS_A_LOOK, words=("link",), link=LINK, late=True)
+    link = Work("a link", NEEDS_A_LOOK, words=(LINK,), link=LINK, late=True)
     repeated = Work("a repeated upload with a helper", RIGHT, again)
     works = [*works, *typed_texts(programs), link, repeated, group]
     for person, work in _shared_out(works):

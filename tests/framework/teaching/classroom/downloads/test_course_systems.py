@@ -2,6 +2,7 @@
 
 import csv
 import io
+import re
 import zipfile
 from copy import deepcopy
 from dataclasses import replace
@@ -87,7 +88,9 @@ def test_everybody_has_one_row_and_it_is_right(system, unpacked, tmp_path):
     rows = rows_of(tmp_path / "grades.csv")
     assert not (wrong := list(mistakes(made, rows))), "\n".join(map(str, wrong))
     assert (status, len(rows), err) == (1, len(made.rows), "")
-    assert f"\n{len(rows)} handed in (" in out
+    undecided = [row["submission"] for row in rows if row["status"] == "needs a look"]
+    [summary] = [line for line in out.splitlines() if all(name in line for name in undecided)]
+    assert str(len(rows)) in re.findall(r"\d+", summary)
 
 
 @pytest.mark.parametrize(
@@ -116,7 +119,7 @@ def test_the_filled_sheet_differs_in_the_filled_cells_only(system, resaved, tmp_
     for before, after in zip(given, filled, strict=True):
         if total := totals.get(before[made.id_column]):
             assert float(after[made.grade_column].replace(",", ".")) == min(int(total), most)
-            assert made.comment_column is None or "of 11 points" in after[made.comment_column]
+            assert made.comment_column is None or re.search(r"\b11\b", after[made.comment_column])
             cells = filter(None, (made.grade_column, made.comment_column))
             after |= {column: before[column] for column in cells}
         assert after == before

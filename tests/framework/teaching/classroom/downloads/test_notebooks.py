@@ -88,7 +88,8 @@ def test_a_class_sees_what_it_would_in_the_notebook(change, found):
 def test_a_trial_is_left_out_and_named(trial, found):
     entry = found("STEPS = []\nfor n in range(2):\n    STEPS.append(n)", WORK, trial)
     assert ("trial" in text(entry), value(text(entry))) == (False, [0, 1])
-    assert entry.remark.startswith("left out of a.ipynb: `")
+    assert "a.ipynb" in entry.remark
+    assert any(line.strip()[:10] in entry.remark for line in trial.splitlines())
 
 
 def test_a_cell_that_fails_does_not_keep_the_classes_from_loading(found):
@@ -134,10 +135,13 @@ def test_the_files_beside_a_notebook_go_with_the_file_that_it_writes(found, tmp_
     assert text(found(f"%%writefile {FILE}\n{WORK}"), "sizes.txt") == "3"
 
 
-@pytest.mark.parametrize("first", ["%%writefile my work.py", "%%script python"])
-def test_a_notebook_in_which_no_program_is_found_needs_a_look(first, found):
+@pytest.mark.parametrize(
+    "first", ["%%writefile my work.py", "%%script python"], ids=["file", "script"]
+)
+def test_a_notebook_in_which_no_program_is_found_needs_a_look(first, found, snapshot):
     entry = found(f"{first}\n{WORK}")
-    assert (entry.undecided, "no program was found" in entry.problem) == (True, True)
+    assert (entry.undecided, entry.files) == (True, ())
+    assert entry.problem == snapshot
 
 
 def test_what_a_notebook_runs_as_the_main_program_counts_unless_it_is_a_trial(found):

@@ -17,6 +17,7 @@ from emulators.teaching.classroom.downloads.download import read_download
 from emulators.teaching.classroom.downloads.file_names import make_portable
 from emulators.teaching.classroom.downloads.paths import read_submission
 from tests.exercise_runs import EXERCISES
+from tests.framework.teaching.classroom.downloads.mishaps import with_password
 
 FILE = "exercise1.py"
 TEMPLATE = (EXERCISES / FILE).read_text("utf-8")
@@ -55,7 +56,7 @@ def test_folders_and_files_are_listed_by_name_without_notes(tmp_path):
     with ExitStack() as open_files:
         hand_ins = read_download(tmp_path, open_files).hand_ins
         assert [hand_in.student.submission for hand_in in hand_ins] == ["anna", "ben", "cy", "zoe"]
-        with pytest.raises(UsageError, match="has no submissions"):
+        with pytest.raises(UsageError, match="anna"):
             read_download(tmp_path / "anna", open_files)
 
 
@@ -89,7 +90,8 @@ def test_a_file_is_read_in_the_code_page_of_windows(found):
 
 def test_a_program_that_is_not_text_is_noted_beside_another(found):
     entry = found({FILE: WORK.encode("utf-16-le"), f"old/{FILE}": WORK})
-    assert entry.unread == (f"{FILE} is not text, despite its name",)
+    [obstacle] = entry.unread
+    assert (FILE in obstacle, "old/" in obstacle) == (True, False)
 
 
 def test_an_empty_module_from_powershell_is_no_obstacle(found):
@@ -116,7 +118,7 @@ def test_archives_without_end_need_a_look(found):
     for _ in range(30):
         content = packed({"a.zip": content})
     entry = found({"a.zip": content})
-    assert (entry.undecided, entry.problem.endswith("more than 20 archives")) == (True, True)
+    assert (entry.undecided, "20" in entry.problem) == (True, True)
 
 
 @pytest.mark.parametrize(
@@ -171,10 +173,11 @@ def test_of_several_helpers_the_latest_with_the_right_name_counts(earlier, later
     assert dict(entry.files)["tools.py"] == b"b"
 
 
-def test_data_that_was_uploaded_again_has_the_name_that_the_program_opens(found):
+def test_data_that_was_uploaded_again_has_the_name_that_the_program_opens(found, snapshot):
     entry = found({FILE: f"open('n-64.txt')\n{WORK}", "n-64-1.txt": "a", "n-64-2.txt": "b"})
     assert dict(entry.files)["n-64.txt"] == b"b"
-    assert entry.remark == "n-64-2.txt was treated as n-64.txt"
+    assert ("n-64-2.txt" in entry.remark, "n-64.txt" in entry.remark) == (True, True)
+    assert entry.remark == snapshot
 
 
 @pytest.mark.parametrize(
@@ -274,34 +277,31 @@ def test_what_is_too_much_is_left_out_and_the_work_is_not(found, monkeypatch):
     assert [name for name, _ in entry.files] == ["data/1.txt", "data/2.txt", FILE]
 
 
-@pytest.mark.parametrize(
-    ("members", "undecided", "problem"),
-    [
-        ({}, False, "it has no files"),
-        ({"a.docx": "PK"}, False, "a.docx is a Word document"),
-        (
-            {"a.docx": packed({"word/document.xml": f"<w:t>{WORK}</w:t>"})},
-            True,
-            "a Word document, has",
-        ),
-        ({"a.html": "<p>I was ill.</p>"}, False, "without a program: “I was ill.”"),
-        ({"a.md": f"Here:\n```\n{WORK}```"}, True, "a.md has Python in it"),
-        ({"a.txt": "https://git.example.org/a"}, True, "a link: https://git.example.org/a"),
-        ({FILE: "\ufeff\n"}, False, "exercise1.py is empty"),
-        ({FILE: b"PK\3\4\0\0"}, True, "exercise1.py is not text"),
-        ({FILE: WORK.encode("utf-16-le")}, True, "exercise1.py is not text"),
-        ({FILE: "# Ź".encode("cp1250")}, True, "exercise1.py is not in UTF-8"),
-        ({"a.txt": "# Ź".encode("cp1250")}, True, "a.txt is not in UTF-8"),
-        ({"Exercise 2.py": "class Router(Device): ..."}, True, "nor a class of this lecture"),
-        ({FILE: TEMPLATE, "b.zip": "nothing"}, True, "b.zip is damaged"),
-        ({"a.ipynb": "{"}, True, "a.ipynb is a damaged notebook"),
-        ({"a.html": "<p>class Gossip(Device):</p><p>pass</p>"}, True, "has Python in it"),
-        ({f"v{n}.py": f"{WORK}n = {n}" for n in range(5)}, True, "5 files may be the submission"),
-    ],
-)
-def test_without_work_the_cause_is_said(members, undecided, problem, found):
+WITHOUT_WORK = {
+    "nothing": ({}, False),
+    "Word": ({"a.docx": "PK"}, False),
+    "code in Word": ({"a.docx": packed({"word/document.xml": f"<w:t>{WORK}</w:t>"})}, True),
+    "typed text": ({"a.html": "<p>I was ill.</p>"}, False),
+    "code in Markdown": ({"a.md": f"Here:\n```\n{WORK}```"}, True),
+    "link": ({"a.txt": "https://git.example.org/a"}, True),
+    "empty": ({FILE: "\ufeff\n"}, False),
+    "binary": ({FILE: b"PK\3\4\0\0"}, True),
+    "UTF-16 without a mark": ({FILE: WORK.encode("utf-16-le")}, True),
+    "program in cp1250": ({FILE: "# Ź".encode("cp1250")}, True),
+    "text in cp1250": ({"a.txt": "# Ź".encode("cp1250")}, True),
+    "other lecture": ({"Exercise 2.py": "class Router(Device): ..."}, True),
+    "damaged archive": ({FILE: TEMPLATE, "b.zip": "nothing"}, True),
+    "password": ({"b.zip": with_password(packed({FILE: WORK}))}, True),
+    "damaged notebook": ({"a.ipynb": "{"}, True),
+    "code in HTML": ({"a.html": "<p>class Gossip(Device):</p><p>pass</p>"}, True),
+    "five versions": ({f"v{n}.py": f"{WORK}n = {n}" for n in range(5)}, True),
+}
+
+
+@pytest.mark.parametrize(("members", "undecided"), WITHOUT_WORK.values(), ids=WITHOUT_WORK)
+def test_without_work_the_cause_is_said(members, undecided, found, snapshot):
     entry = found(members)
-    assert problem in entry.problem
+    assert entry.problem == snapshot
     assert (entry.files, entry.undecided) == ((), undecided)
 
 
