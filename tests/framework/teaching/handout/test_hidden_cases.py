@@ -5,6 +5,7 @@ import json
 import pytest
 
 from emulators.execution.course.catalog import using_course
+from emulators.teaching.grading.cases.hidden_summary import HiddenCases
 from emulators.teaching.handout.student_files import collect_student_files
 from tests.framework.command_line import command, refusal
 from tests.framework.teaching.handout.courses import (
@@ -18,6 +19,7 @@ from tests.framework.teaching.handout.courses import (
 
 GRADE = ("grade", "--lecture", 42, "--seeds", 1)
 slow = pytest.mark.slow
+ONE_HIDDEN = str(HiddenCases(cases=1, points=4))
 
 
 WITH_HELPERS = """
@@ -41,14 +43,24 @@ def course(tmp_path):
     return own_course(tmp_path / "course", hidden=True)
 
 
+@pytest.fixture
+def refuse_handout(course, tmp_path, monkeypatch):
+    """Return a function that asks for a handout of `course`, and returns the refusal."""
+    monkeypatch.chdir(tmp_path)
+    return lambda *options: refusal("handout", "out", "--course", "course", *options)
+
+
 def solved(course):
     return ("--exercises", course / "tests/solutions")
 
 
-def test_the_instructor_counts_them(course):
-    printed = command(*GRADE, "--course", course, *solved(course)).out
-    assert "4/4  A secret sentence. (hidden)" in printed
-    assert "7 of 7 points" in printed
+def test_the_instructor_counts_them(course, tmp_path, snapshot):
+    report = tmp_path / "report.json"
+    printed = command(*GRADE, "--course", course, *solved(course), "--json", report).out
+    assert json.loads(report.read_bytes())["points"] == 7
+    [line] = [line for line in printed.splitlines() if "A secret sentence." in line]
+    assert "4/4" in line
+    assert line == snapshot
 
 
 @pytest.mark.slow
@@ -78,7 +90,7 @@ def test_a_helper_package_goes_out_without_the_modules_that_only_they_import(cou
 @slow
 def test_a_module_that_goes_out_for_other_code_is_refused(course, tmp_path):
     append(course / "exercises/exercise44.py", "import lectures.secret_sizes\n")
-    assert "including SECRET_SIZES" in refusal("handout", tmp_path / "out", "--course", course)
+    assert "SECRET_SIZES" in refusal("handout", tmp_path / "out", "--course", course)
     assert not (tmp_path / "out").exists()
 
 
@@ -106,7 +118,7 @@ def share_sizes(course, imports, hidden_value, lecture=42):
 def test_a_secret_in_a_shared_module_is_refused(imports, value, lecture, course, tmp_path):
     share_sizes(course, imports, value, lecture)
     told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
-    assert "all of tests/lectures/sizes.py, including EXAM" in told
+    assert ("tests/lectures/sizes.py" in told, "EXAM" in told) == (True, True)
 
 
 @slow
@@ -120,21 +132,20 @@ def test_a_hidden_case_may_import_what_students_need_too(module, name, course):
 
 
 @slow
-def test_a_hidden_case_in_a_comment_is_refused(tmp_path):
+def test_a_hidden_case_in_a_comment_is_refused(tmp_path, snapshot):
     course = own_course(tmp_path / "course")
     append(course / SUITE, '# @case("Largest",\n#   hidden=True)\n')
-    assert "looks like a hidden case" in refusal("handout", tmp_path / "out", "--course", course)
+    assert refusal("handout", tmp_path / "out", "--course", course) == snapshot
 
 
 @slow
-def test_a_student_is_told_how_many_there_are(course, tmp_path):
+def test_a_student_is_told_how_many_there_are(course, tmp_path, snapshot):
     hand_out(tmp_path / "out", "--course", course)
     printed = typed_in(tmp_path / "out", "exercise_runner.py", *GRADE, *solved(course))
-    assert printed.endswith(
-        "3 of 3 points: 3 passed\nNot graded here: 1 case with 4 points is hidden\n"
-    )
+    assert ONE_HIDDEN in printed
+    assert printed.splitlines()[-2:] == snapshot
     printed = typed_in(tmp_path / "out", "-m", "pytest", "tests/lectures", status=1)
-    assert "4 points is hidden" in printed
+    assert ONE_HIDDEN in printed
 
 
 @slow
@@ -142,37 +153,36 @@ def test_a_handout_without_them_refuses_to_grade_a_class(course, tmp_path):
     hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
     append(tmp_path / "class/ada/exercise42.py", "")
     files = ("--submissions", tmp_path / "class", "--gradebook", tmp_path / "grades.csv")
-    assert "4 points is hidden" in refusal(*GRADE, "--course", tmp_path / "out", *files)
+    assert ONE_HIDDEN in refusal(*GRADE, "--course", tmp_path / "out", *files)
     assert not (tmp_path / "grades.csv").exists()
 
 
 @slow
-def test_a_suite_may_have_hidden_cases_only(course, tmp_path):
+def test_a_suite_may_have_hidden_cases_only(course, tmp_path, snapshot):
     suite = course / "tests/lectures/test_lecture43.py"
     suite.write_text(suite.read_text("utf-8").replace('"Greeter"', '"Greeter", hidden=True'))
     hand_out(tmp_path / "out", "--course", course)
     printed = typed_in(tmp_path / "out", "exercise_runner.py", "grade", "--lecture", 43, status=2)
-    assert "only your instructor can grade lecture 43: 1 case with 1 point is hidden" in printed
+    assert str(HiddenCases(cases=1, points=1)) in printed
+    assert printed.strip() == snapshot
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("options", "body", "told"),
-    [
-        (", needs=[test_secret]", "pass", "needs the hidden case test_secret"),
-        ("", "test_secret(submission)", "it uses the hidden case test_secret"),
-    ],
+    ("options", "body"),
+    [(", needs=[test_secret]", "pass"), ("", "test_secret(submission)")],
+    ids=["needs", "calls"],
 )
-def test_a_visible_case_cannot_rest_on_one(options, body, told, course, tmp_path):
+def test_a_visible_case_cannot_rest_on_one(options, body, course, refuse_handout, snapshot):
     case = f'\n@case("Largest"{options})\ndef test_more(submission):\n    "More."\n    {body}\n'
     append(course / SUITE, case)
-    line = refusal("handout", tmp_path / "out", "--course", course)
-    assert line.startswith("your suite, line")
-    assert told in line
+    line = refuse_handout()
+    assert "test_secret" in line
+    assert line == snapshot
 
 
 @pytest.mark.slow
-def test_one_that_cannot_be_cut_out_is_refused(course, tmp_path):
+def test_one_that_cannot_be_cut_out_is_refused(course, refuse_handout, snapshot):
     made = """
 for name in ("test_open", "test_closed"):
     def judge(submission):
@@ -181,37 +191,41 @@ for name in ("test_open", "test_closed"):
     globals()[name] = case("Largest", hidden=name == "test_closed")(judge)
 """
     append(course / SUITE, made)
-    assert "cannot be taken out" in refusal("handout", tmp_path / "out", "--course", course)
+    assert refuse_handout().replace(str(course / SUITE), SUITE) == snapshot
 
 
 @slow
-def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path):
+def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path, snapshot):
     hand_out(tmp_path / "grader", "--course", course, "--with-hidden-cases")
     files = {form: tmp_path / form for form in ("gradescope", "classroom", "classroom50")}
     options = [word for form, file in files.items() for word in (f"--{form}", file)]
     typed_in(tmp_path / "grader", "exercise_runner.py", *GRADE, *solved(course), *options)
     result = json.loads(files.pop("gradescope").read_text("utf-8"))
     assert result["score"] == 7
-    assert result["output"].startswith("3 of 3 points: 3 passed\n1 case with 4 points is hidden")
+    assert ONE_HIDDEN in result["output"]
+    assert "7" not in result["output"]
+    assert result["output"] == snapshot
     later = [test["name"] for test in result["tests"] if test["visibility"] == "after_published"]
     assert later == ["A secret sentence."]
+    tests = json.loads(files["classroom"].read_bytes())["tests"]
+    [masked] = {test["name"] for test in tests} - {test["name"] for test in result["tests"]}
+    assert masked == snapshot(name="masked case")
     for file in files.values():
-        assert "Hidden case 1" in file.read_text("utf-8")
+        assert masked in file.read_text("utf-8")
         assert "secret" not in file.read_text("utf-8")
 
 
 @slow
-def test_they_are_not_written_over_a_copy_for_students(course, tmp_path):
+def test_they_are_not_written_over_a_copy_for_students(course, tmp_path, refuse_handout, snapshot):
     hand_out(tmp_path / "out", "--course", course)
     (tmp_path / "out/README.md").unlink()
-    told = refusal("handout", tmp_path / "out", "--course", course, "--with-hidden-cases")
-    assert "is a copy for students" in told
+    assert refuse_handout("--with-hidden-cases") == snapshot
 
 
 @slow
-def test_a_rerun_does_not_take_them_from_a_grader(course, tmp_path):
+def test_a_rerun_does_not_take_them_from_a_grader(course, tmp_path, refuse_handout, snapshot):
     hand_out(tmp_path / "out", "--course", course, "--with-hidden-cases")
-    assert "is a grader's copy" in refusal("handout", tmp_path / "out", "--course", course)
+    assert refuse_handout() == snapshot
 
 
 @slow
@@ -220,7 +234,9 @@ def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, t
     grade = (tmp_path / "project/exercise_runner.py", *GRADE, "--exercises", "exercises")
     forged = 'from emulators.api.suites import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
     (course / SUITE).write_text(forged)
-    assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json", status=1)
+    typed_in(course, *grade, "--classroom50", "result.json", status=1)
+    result = json.loads((course / "result.json").read_bytes())
+    assert (result["score"], result["max-score"]) == (0, 3)
 
 
 @pytest.mark.slow
@@ -229,7 +245,7 @@ def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course
     append(course / "tests/lectures/spare.py", f"from emulators.api.suites import case\n{hidden}")
     append(course / SUITE, "import tests.lectures.spare\n")
     told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
-    assert "the hidden case test_spare is in" in told
+    assert ("test_spare" in told, "spare.py" in told) == (True, True)
 
 
 @pytest.mark.slow
@@ -278,16 +294,17 @@ class Largest(Largest):
 def test_data_that_only_they_read_is_refused(body, lecture, top, course, tmp_path):
     add_data(course, body, lecture, top)
     told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
-    assert "data/exam.txt, which only hidden cases read" in told
+    assert ("data/exam.txt" in told, "data/unused.txt" in told) == (True, False)
     assert not (tmp_path / "out").exists()
 
 
 @slow
-def test_data_that_a_program_reads_only_in_them_is_refused(course, tmp_path):
+def test_data_that_a_program_reads_only_in_them_is_refused(course, refuse_handout, snapshot):
     add_data(course, "submission.runs(devices=(7,), seeds=1).first_run()")
     read_in_solution(course, "self.number_of_devices == 7")
-    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
-    assert "data/exam.txt, which only hidden cases read" in told
+    told = refuse_handout("--lectures", 42)
+    assert "data/exam.txt" in told
+    assert told == snapshot
 
 
 @slow

@@ -71,6 +71,18 @@ def causes_in(page):
     return page.count('class="case cause')
 
 
+def read_all(start_tag, page):
+    """The texts of the elements that begin with a tag, such as ``span class="points"``."""
+    name, _, _ = start_tag.partition(" ")
+    return [read(body) for body in re.findall(f"<{start_tag}>(.*?)</{name}>", page, re.DOTALL)]
+
+
+def groups_in(page):
+    """The members and the comment of each group of the overview."""
+    pattern = r"<dd>((?:(?!<dd>).)*)</dd><dt>[^<]*</dt><dd><span>([^<]*)</span>\s*<button"
+    return [(read(members), read(comment)) for members, comment in re.findall(pattern, page)]
+
+
 def commands_in(page):
     return [read(code) for code in re.findall("<code>(<span>.*?)</code>", page)]
 
@@ -78,24 +90,34 @@ def commands_in(page):
 # -- the page of a student
 
 
-def test_a_file_that_does_not_load_is_said_once():
+def test_a_file_that_does_not_load_is_said_once(snapshot):
     verdicts = (Verdict(case, Outcome.COULD_NOT_RUN, "line 3: invalid syntax") for case in CASES)
-    text = read(page_of(report_of(*verdicts)))
+    page = page_of(report_of(*verdicts))
+    text = read(page)
+    _cause, fold = read_all("summary", page)
     assert text.count("invalid syntax") == 1
-    assert text.index("invalid syntax") < text.index("3 cases did not") < text.index("The first")
+    assert text.index("invalid syntax") < text.index(fold) < text.index("The first")
+    assert "3" in fold
+    assert fold == snapshot
 
 
-def test_a_missing_class_comes_with_advice_that_a_student_in_a_class_can_follow():
+def test_a_missing_class_comes_with_advice_that_a_student_in_a_class_can_follow(snapshot):
     missing = describe_missing_class(Path("exercise1.py"), "RingGossip", ["Mine"])
-    text = read(page_of(report_of(Verdict(THIRD, Outcome.NOT_YET_IMPLEMENTED, missing))))
-    assert "has no class RingGossip; there is Mine. If yours has another name, rename it" in text
+    page = page_of(report_of(Verdict(THIRD, Outcome.NOT_YET_IMPLEMENTED, missing)))
+    advice, *_cases = read_all('span class="sentence"', page)
+    assert ("RingGossip" in advice, "Mine" in advice) == (True, True)
+    assert advice == snapshot
 
 
-def test_a_case_that_could_not_run_is_folded_below_the_one_that_it_needs():
+def test_a_case_that_could_not_run_is_folded_below_the_one_that_it_needs(snapshot):
     blocked = Verdict(SECOND, Outcome.COULD_NOT_RUN, "has to pass first")
     page = page_of(report_of(failed(FIRST, "nobody sends"), blocked))
     assert causes_in(page) == 1
-    assert re.search("costs 3 points.*1 more case.*The second.*The other cases", read(page))
+    cost, *_ = read_all('span class="points"', page)
+    [fold] = read_all('details class="fold"', page)
+    assert ("3" in cost, SECOND.sentence in fold, THIRD.sentence in fold) == (True, True, False)
+    [summary] = re.findall('class="fold"><summary>(.*?)</summary>', page)
+    assert [cost, summary, *read_all("h2", page)] == snapshot
 
 
 @pytest.mark.parametrize(("line", "causes"), [(20, 1), (21, 2)])
@@ -104,18 +126,20 @@ def test_an_exception_at_one_line_is_one_cause(line, causes):
     assert causes_in(page_of(report_of(*verdicts))) == causes
 
 
-def test_what_needs_a_look_has_the_reason_and_no_points():
+def test_what_needs_a_look_has_the_reason_and_no_points(snapshot):
     report = report_of(*(Verdict(case, Outcome.COULD_NOT_RUN, "two versions") for case in CASES))
-    text = read(page_of(report, "", status=Status.NEEDS_A_LOOK, total=None, note="ask her"))
-    assert text.endswith(
-        "Ida No points yet: a person will look at what you handed in. Why: two versions"
-    )
+    page = page_of(report, "", status=Status.NEEDS_A_LOOK, total=None, note="ask her")
+    text = " ".join(read_all("p", page))
+    assert read(page).endswith(text)
+    assert ("two versions" in text, "ask her" in text, re.findall(r"\d", text)) == (True, False, [])
+    assert text == snapshot
 
 
-def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
+def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note(snapshot):
     late = (Adjustment("late <i>", add=-2.5),)
     page = page_of(report_of(), "a.zip/<b>.py", total=1.5, adjustments=late, note="ask her")
-    assert re.search(r"Total: 1\.5 of 4 points.*counted: a\.zip/<b>\.py.*late <i>", read(page))
+    assert re.search(r"1\.5\D+4\b.*a\.zip/<b>\.py.*late <i>", read(page))
+    assert read_all("header", page) == snapshot
     assert "ask her" not in page
 
 
@@ -172,17 +196,24 @@ def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path
     assert len(commands_in(page)) == 2
 
 
-def test_a_played_run_has_the_failing_line_of_a_file_in_the_users_folder(tmp_path, monkeypatch):
+def test_a_played_run_has_the_failing_line_of_a_file_in_the_users_folder(
+    tmp_path, monkeypatch, snapshot
+):
     monkeypatch.chdir(tmp_path)
     [verdict] = verdicts(handed_in(tmp_path, "{}['no such key']"), SMALL_CASES[:1])
-    assert "failed at line" in str(verdict.evidence.played)
+    texts = [text for text in verdict.evidence.played["story"]["pool"] if isinstance(text, str)]
+    line = str(verdict.place.line)
+    labels = [text for text in texts if line in text and text != line and "demo.py" not in text]
+    assert labels
+    assert labels == snapshot
 
 
 def test_partial_points_are_explained_beside_the_number():
     verdict = replace(failed(FIRST, "too many"), only_rule=True, details=("It keeps most.",))
-    text = read(page_of(report_of(verdict)))
-    assert "(1.5/2) points It keeps most." in text
-    assert text.count("It keeps most.") == 1
+    page = page_of(report_of(verdict))
+    case, explanation, *_ = read_all("dd", page)
+    assert ("1.5/2" in case, explanation) == (True, "It keeps most.")
+    assert read(page).count("It keeps most.") == 1
 
 
 # -- the page of a class
@@ -195,39 +226,44 @@ def overview_of(*reports):
     return overview
 
 
-def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run():
+def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run(snapshot):
     reasons = ("nobody sends", "device 0 lacks {1, 2}", "devices 3, 4 and 11 lacks {5}")
     page = overview_of(*(report_of(failed(FIRST, text, "why?")) for text in reasons)).render()
-    who = "S1 device 0 lacks {1, 2} S2 devices 3, 4 and 11 lacks {5}"
-    comment = (
-        "Your program fails the case “The first holds”. Your report has the details. Hint: why?"
-    )
-    assert f"2 students who {who} comment {comment}" in read(page)
+    (members, comment), _other_group = groups_in(page)
+    assert members == "S1 device 0 lacks {1, 2} S2 devices 3, 4 and 11 lacks {5}"
+    assert ("why?" in comment, "lacks" in comment) == (True, False)
+    assert [read_all('span class="points"', page)[0], comment] == snapshot
     assert (page.count('class="run"'), page.count('id="player"')) == (2, 1)
     assert 'href="S%20%231.html"' in page
 
 
-def test_an_exception_is_one_group_in_whatever_case_and_line():
+def test_an_exception_is_one_group_in_whatever_case_and_line(snapshot):
     verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, 77))
-    text = read(overview_of(*map(report_of, verdicts)).render())
-    assert "who S0 KeyError: 1 S1 KeyError: 4 comment Your program raises KeyError." in text
+    [(members, comment)] = groups_in(overview_of(*map(report_of, verdicts)).render())
+    assert (members, "KeyError" in comment) == ("S0 KeyError: 1 S1 KeyError: 4", True)
+    assert comment == snapshot
 
 
-def test_a_comment_quotes_a_reason_that_all_members_share():
+def test_a_comment_quotes_a_reason_that_all_members_share(snapshot):
     reports = [report_of(failed(FIRST, "device 0 lacks 1"))] * 2
-    text = read(overview_of(*reports).render())
-    assert "“The first holds”. The grader reports: device 0 lacks 1. Copy" in text
-    assert "The mistakes behind one symptom may differ" in text
+    page = overview_of(*reports).render()
+    [(_, comment)] = groups_in(page)
+    assert "device 0 lacks 1" in comment
+    assert comment == snapshot(name="comment")
+    before_group, _, _ = page.partition('<details class="case')
+    assert read_all("p", before_group)[-1] == snapshot(name="caveat")
 
 
 def test_a_comment_has_no_hint_that_fits_only_some():
     verdicts = failed(FIRST, "silence", "is it sent?"), failed(FIRST, "silence", "is it read?")
-    assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).render())
+    [(_, comment)] = groups_in(overview_of(*map(report_of, verdicts)).render())
+    assert "is it" not in comment
 
 
 def test_a_broken_rule_is_grouped_with_the_same_failure_that_costs_more():
     verdicts = failed(FIRST, "no king"), failed(FIRST, f"{ONLY_RULE_PREFIX}no king")
-    assert "2 students who S0 · S1" in read(overview_of(*map(report_of, verdicts)).render())
+    [(members, _)] = groups_in(overview_of(*map(report_of, verdicts)).render())
+    assert members == "S0 · S1"
 
 
 def test_the_overview_begins_with_a_linked_row_for_each_student():
@@ -238,7 +274,8 @@ def test_the_overview_begins_with_a_linked_row_for_each_student():
 
 def test_the_count_of_a_case_selects_its_students():
     page = overview_of(report_of(), report_of(failed(THIRD, "no"))).render()
-    [(case, code)] = re.findall(r'data-case="(\d)" data-outcome="(.)" title="[^"]*failed', page)
+    link = rf'data-case="(\d)" data-outcome="(.)" title="[^"]*{Outcome.FAILED.label}'
+    [(case, code)] = re.findall(link, page)
     rows = re.findall(r'data-outcomes="(\w+)"><td><a [^>]*>(\w+)', page)
     assert [name for codes, name in rows if codes[int(case)] == code] == ["S1"]
 
@@ -249,18 +286,21 @@ def test_similar_programs_are_mentioned_at_the_top():
     for name in ("Ida", "Bo"):
         overview.add(grade_of(report_of(), name), report_of(), program, "")
     header, _, _ = overview.render().partition("</header>")
-    assert "2 with similar programs" in header
+    [link] = read_all('a href="#similar"', header)
+    assert re.findall(r"\d+", link) == ["2"]
 
 
-def test_who_needs_a_look_is_named_and_is_in_no_figure():
+def test_who_needs_a_look_is_named_and_is_in_no_figure(snapshot):
     overview = overview_of(report_of(), report_of(failed(THIRD, "no")))
     report = report_of(failed(FIRST, "no"))
     unsure = withhold_grade(grade_of(report, "<Ben>"), "two versions")
     overview.add(unsure, report, b"pass", "")
-    text = read(overview.render())
-    assert re.search(
-        "graded: 2 · needs a look: 1.*<Ben> needs a look: two versions.*Median 3.5", text
-    )
+    page = overview.render()
+    text = read(page)
+    assert re.search(r"graded: 2 · needs a look: 1.*<Ben> needs a look: two versions", text)
+    [figures] = re.findall(r'<p>((?:(?!<p>).)*)</p>\s*<ol class="histogram">', page, re.DOTALL)
+    assert "3.5" in figures
+    assert read(figures) == snapshot
     assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
 
 
