@@ -5,6 +5,7 @@ import random
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -41,6 +42,10 @@ def grade_in_class(lecture, folder, **options):
     return grade
 
 
+def read_stored_result():
+    return json.loads(Path("grades.results/ida.json").read_bytes())
+
+
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_class_agrees_with_home_on_an_untidy_mutant(lecture, tmp_path):
     rng = random.Random(lecture)
@@ -52,9 +57,8 @@ def test_class_agrees_with_home_on_an_untidy_mutant(lecture, tmp_path):
     grade = grade_in_class(lecture, folder)
     points = {name: verdict.points for name, verdict in at_home.cases.items()}
     if grade.total is None:  # Its note has the points of the cases, so only the look may differ.
-        assert (
-            f"it gets {format_total(at_home.grading_report)}" in grade.note or "time" in grade.note
-        )
+        total = format_total(at_home.grading_report)
+        assert total in grade.note or read_stored_result()["timed_out"]
     else:
         assert grade.by_case == points
 
@@ -127,7 +131,7 @@ def test_solution_beside_the_templates_cannot_be_read(
     folder = write_files(tmp_path / "class/ida", {"exercise1.py": program})
     grade = grade_in_class(1, folder, course=tmp_path / "course")
     assert grade.total is None
-    assert "gets 0 of" in grade.note
+    assert {verdict["points"] for verdict in read_stored_result()["verdicts"]} == {0}
 
 
 # -- edits in a handout

@@ -333,8 +333,9 @@ def test_a_submission_cannot_read_the_solution_or_the_suite(file, course, tmp_pa
     curious = f"open({str(course / 'tests' / file)!r}).close()\n{SOLUTION}"
     _, rows = grades(course, hand_in(tmp_path / "handed-in", curious=curious))
     assert (rows["curious"]["points"], rows["curious"]["status"]) == ("", "needs a look")
-    assert "it opens" in rows["curious"]["note"]
-    assert "it gets 0 of 3 points" in rows["curious"]["note"]
+    assert file.partition("/")[2] in rows["curious"]["note"]
+    stored = json.loads((tmp_path / "grades.results/curious.json").read_bytes())
+    assert {verdict["points"] for verdict in stored["verdicts"]} == {0}
 
 
 @pytest.mark.slow
@@ -342,7 +343,7 @@ def test_a_submission_that_changes_a_declared_property_gets_nothing(course, tmp_
     cheat = f"import lectures.lecture42 as own\nown.LargestKnown.end = lambda *_: None\n{WRONG}"
     _, rows = grades(course, hand_in(tmp_path / "handed-in", cheat=cheat))
     assert (rows["cheat"]["points"], rows["cheat"]["status"]) == ("", "needs a look")
-    assert "modifies the code that grades it" in rows["cheat"]["note"]
+    assert "LargestKnown.end" in rows["cheat"]["note"]
 
 
 @pytest.mark.slow

@@ -70,13 +70,13 @@ def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, mo
 
     def graded(text):
         write(course, {"data/pass.txt": text})
-        out = command(
-            "grade", "--course", course, "--lecture", 42, "--seeds", 1, "--submissions", "in"
-        ).out
+        command("grade", "--course", course, "--lecture", 42, "--seeds", 1, "--submissions", "in")
         (row,) = csv.DictReader((course / "grades.csv").read_text("utf-8-sig").splitlines())
-        return row["total"], "kept from before" in out
+        return row["total"], (course / "grades.results/anna.json").stat().st_mtime_ns
 
-    assert list(map(graded, ("no", "no", "yes"))) == [("3", False), ("3", True), ("4", False)]
+    totals, write_times = zip(*map(graded, ("no", "no", "yes")), strict=True)
+    assert totals == ("3", "3", "4")
+    assert write_times[0] == write_times[1] != write_times[2]
 
 
 @pytest.mark.slow

@@ -3,6 +3,7 @@
 import pytest
 
 from emulators.support.base.errors import UsageError
+from emulators.teaching.classroom.batch.worker_answer import ISOLATION_HINT
 from emulators.teaching.grading.cases.suites import collect_cases, load_suite
 from tests.framework.command_line import command, refusal
 from tests.framework.teaching.handout.courses import SUITE, append, own_course
@@ -108,4 +109,4 @@ def test_a_suite_that_loads_only_outside_the_sandbox_is_refused(course, monkeypa
     status, _, err = command(*GRADE, "--course", course, "--submissions", "in")
     assert status == 2
     assert "FileNotFoundError" in err
-    assert "the suite runs in an empty folder" in err
+    assert ISOLATION_HINT in err

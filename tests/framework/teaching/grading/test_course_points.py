@@ -189,7 +189,8 @@ def test_the_gradebook_says_what_to_read_in_a_program_that_passes(set_points):
     for name in ("right", "wrong"):
         Path(name).rename(f"class/{name}")
     out = command("grade", "--course", ".", "--lecture", 42, "--submissions", "class").out
-    assert "right: code to read: Read the loop." in out
+    [line] = [line for line in out.splitlines() if "Read the loop." in line]
+    assert "right" in line
     assert Path("grades.csv").read_text("utf-8").count("Read the loop.") == 1
 
 

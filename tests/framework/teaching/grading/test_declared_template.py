@@ -40,6 +40,11 @@ def hand_in(file, folder):
     return Path(shutil.copy(file, folder))
 
 
+def read_row():
+    (row,) = csv.DictReader(Path("grades.csv").read_text("utf-8-sig").splitlines())
+    return row
+
+
 def python(*arguments, folder):
     line = [sys.executable, *map(str, arguments)]
     return subprocess.run(line, cwd=folder, capture_output=True, encoding="utf-8").stdout
@@ -147,12 +152,11 @@ def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     hand_in(ORIGINAL_FILE, "class/anna")
     declare("original", "class/anna")
     before = command(*GRADE, "--submissions", "class", "--course", declare("")).out
-    assert "anna: needs a look" in before
+    assert read_row()["status"] == "needs a look"
     assert 'template = "ours"' in before
 
-    after = command(*GRADE, "--submissions", "class", "--course", declare("ours")).out
-    assert "kept from before" not in after
-    assert "needs a look" not in after
+    command(*GRADE, "--submissions", "class", "--course", declare("ours"))
+    assert read_row()["status"] == "graded"
     assert WARNING in Path("grades.csv").read_text("utf-8")
 
 
@@ -168,7 +172,7 @@ def test_class_names_the_key_and_is_graded_again_once_it_is_set():
 def test_class_grades_by_the_original_tasks_only_if_told_to(key, options, row):
     hand_in(ORIGINAL_FILE, "class/anna")
     command(*GRADE, "--submissions", "class", "--course", declare(key), *options)
-    (anna,) = csv.DictReader(Path("grades.csv").read_text("utf-8-sig").splitlines())
+    anna = read_row()
     assert (anna["status"], anna["total"]) == row
 
 
@@ -184,12 +188,13 @@ def test_autograder_writes_no_score_for_an_original_file_until_the_key_is_set():
 
 
 @pytest.mark.slow
-def test_class_blames_no_key_if_its_history_is_lost():
+def test_class_blames_no_key_if_its_history_is_lost(snapshot):
     hand_in(OUR_FILE, "class/anna")
     grade_class = (*GRADE, "--submissions", "class", "--course", declare("ours"))
     command(*grade_class)
     Path("grades.results/.history").unlink()
     Path("class/anna/exercise7.py").write_bytes((ROOT / "exercises/exercise7.py").read_bytes())
     out = command(*grade_class).out
-    assert "changes that are not on record" in out
-    assert "key template" not in out
+    _, _, change = Path("grades.results/changes.txt").read_text("utf-8").strip().partition("anna: ")
+    assert (change in out, "course.toml" in out) == (True, False)
+    assert change == snapshot

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from emulators.teaching.classroom.batch.os_isolation import LIMITS_ONLY, describe_weak_isolation
 from emulators.teaching.grading.mutants import load_mutants
 from emulators.teaching.grading.outcome import Outcome
 from emulators.teaching.grading.reports.course_platforms import PLATFORM_FORMATS, REPORT_FORMATS
@@ -83,7 +84,7 @@ def test_who_gives_points_reads_that_no_namespace_holds_the_submission(tmp_path)
     nothing = {"PATH": str(tmp_path)}  # neither bubblewrap nor unshare
     options = map(str, (*BULLY, "--classroom", tmp_path / "file"))
     told = process("exercise_runner.py", *options, environment=nothing).stdout
-    assert "a submission is confined only by limits and rules" in told.splitlines()[0]
+    assert told.splitlines()[0] == describe_weak_isolation(LIMITS_ONLY)
 
 
 @pytest.mark.slow

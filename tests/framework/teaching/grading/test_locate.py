@@ -407,7 +407,7 @@ def test_a_course_can_turn_it_off(program, tmp_path):
 @pytest.mark.parametrize("option", ["--submissions=mine", "--gradescope=results.json"])
 def test_it_is_refused_where_programs_need_a_sandbox(program, option, capsys):
     assert main(["grade", "--lecture", "42", "--locate", option]) == 2
-    assert "sandbox" in capsys.readouterr().err
+    assert "--locate" in capsys.readouterr().err
 
 
 def test_every_kind_of_edit_is_ranked_and_compiles_somewhere(tmp_path):

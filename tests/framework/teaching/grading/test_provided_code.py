@@ -640,11 +640,12 @@ def grade_class(folder):
     return row
 
 
-def test_class_needs_a_look_if_only_the_provided_code_costs_points(hand_in, tmp_path):
+def test_class_needs_a_look_if_only_the_provided_code_costs_points(hand_in, tmp_path, snapshot):
     hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS)
     row = grade_class(tmp_path)
     assert (row["status"], row["total"]) == ("needs a look", "")
-    assert "(Client.ask); if you handed out another template, put it into" in row["note"]
+    assert "Client.ask" in row["note"]
+    assert row["note"] == snapshot
 
 
 @pytest.mark.slow
@@ -670,7 +671,8 @@ def test_class_compares_files_that_need_a_look_for_copies(hand_in, tmp_path):
     shutil.copytree(folder, folder.with_name("eve"))
     options = ("--submissions", folder.parent, "--gradebook", tmp_path / "grades.csv")
     command("grade", "--lecture", 42, *options)
-    assert "Compared: 2 files" in (tmp_path / "grades.html").read_text("utf-8")
+    _, _, similar = (tmp_path / "grades.html").read_text("utf-8").partition('id="similar"')
+    assert (f">{folder.name}<" in similar, ">eve<" in similar) == (True, True)
 
 
 @pytest.mark.slow
@@ -687,12 +689,12 @@ def test_class_is_graded_on_a_template_that_imports_provided_code_indirectly(tmp
 
 
 @pytest.mark.slow
-def test_autograder_says_that_other_provided_code_needs_a_look(hand_in, tmp_path):
+def test_autograder_says_that_other_provided_code_needs_a_look(hand_in, tmp_path, snapshot):
     folder = hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS).folder
     results = tmp_path / "results.json"
     options = ("--course", tmp_path, "--exercises", folder, "--gradescope", results)
     command("grade", "--lecture", 42, *options)
-    assert "these points need a look" in json.loads(results.read_text("utf-8"))["output"]
+    assert json.loads(results.read_text("utf-8"))["output"] == snapshot
 
 
 # -- all finished code as the harness

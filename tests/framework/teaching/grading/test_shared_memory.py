@@ -383,7 +383,8 @@ def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path
         "ann", "", 0, "", [serialize_verdict(verdict) for verdict in found], done=True
     )
     assert len(group_by_cause(found)) == 1
-    assert compose_note(record) == "it works only because the devices share BOARD"
+    assert compose_note(record) == found[0].shortcut
+    assert "BOARD" in compose_note(record)
 
 
 def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
@@ -393,7 +394,7 @@ def test_the_note_on_a_zero_names_the_variable_once(tmp_path):
         "ann", "", 0, "", [serialize_verdict(verdict)], done=True, file="demo.py"
     )
     grade = compute_grade(Student("ann"), record, Report(submission, (verdict,)))
-    assert grade.note.count("share BOARD") == 1
+    assert grade.note.count("BOARD") == 1
 
 
 @pytest.mark.parametrize(

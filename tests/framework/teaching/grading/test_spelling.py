@@ -1,5 +1,6 @@
 """Spelling changes no grade: what a suite reads is declared, and marked in the template."""
 
+import csv
 import random
 import re
 
@@ -214,7 +215,9 @@ def test_a_renamed_vote_may_stand_for_another_number(tmp_path):
 
 
 @pytest.mark.content
-def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(tmp_path, monkeypatch):
+def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(
+    tmp_path, monkeypatch, snapshot
+):
     text = (ROOT / "tests/framework/teaching/grading/originals/exercise6.py").read_text("utf-8")
     text = text.replace("Propose(v)", "Propose({'v': v})").replace("m.value()", "m.value()['v']")
     file = tmp_path / "in/ada/exercise6.py"
@@ -222,7 +225,9 @@ def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(tmp_path, m
     file.write_text(re.sub(r"value\b", "vote", text), "utf-8")
     monkeypatch.chdir(tmp_path)
     answer = command("grade", "--lecture", 6, "--submissions", "in", "--template", "original")
-    assert "ada: needs a look: points lost without a test: the message" in answer.out
+    (row,) = csv.DictReader((tmp_path / "grades.csv").read_text("utf-8-sig").splitlines())
+    assert (row["status"], row["note"] in answer.out) == ("needs a look", True)
+    assert row["note"] == snapshot
 
 
 def test_no_suite_or_property_looks_at_source_text():

@@ -107,7 +107,7 @@ def test_bonus_decides_grade_in_a_lecture_without_required_cases(lecture, source
         ("--json a.json --json b.json", "is given twice"),
         ("--course a --course b", "got a and b"),
         ("--algorithm Gossip=A --algorithm Gossip=B --quiet", "both A and B"),
-        ("--no-require-all --submissions a", "is for a single submission"),
+        ("--no-require-all --submissions a", "--no-require-all"),
     ],
 )
 def test_grade_drops_no_option(options, words):

@@ -1,5 +1,6 @@
 """Which template a file rests on is decided from the whole file, is said, and can be overruled."""
 
+import csv
 import json
 import re
 import shutil
@@ -126,13 +127,16 @@ def test_a_lecture_without_an_original_refuses_that_template():
 
 
 @pytest.mark.slow
-def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
+def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path, snapshot):
     (tmp_path / "class" / "anna").mkdir(parents=True)
     shutil.copy(ORIGINALS / "exercise7.py", tmp_path / "class" / "anna")
     options = ("--submissions", tmp_path / "class", "--gradebook", tmp_path / "grades.csv")
-    for template, is_original in (("original", True), ("ours", False)):
+    for template in ("original", "ours"):
         grade(*options, "--template", template)
-        assert ("original course" in (tmp_path / "grades.csv").read_text("utf-8")) is is_original
+        stored = json.loads((tmp_path / "grades.results/anna.json").read_bytes())
+        assert stored["template"] == template
+        (row,) = csv.DictReader((tmp_path / "grades.csv").read_text("utf-8-sig").splitlines())
+        assert row["note"] == snapshot(name=template)
 
 
 def test_a_short_file_of_the_original_course_is_known():

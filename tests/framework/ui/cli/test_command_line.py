@@ -114,10 +114,10 @@ grade --lecture 4 --algorithm Buly=Mine -> did you mean Bully?
 grade --lecture 4 --algorithm Pinger -> which class does it replace?
 grade --lecture 4 --seeds 0 -> 0 is not positive
 grade --lectur 4 -> unknown argument --lectur. Did you mean --lecture?
-grade --lecture 1 --submissions nowhere -> there is no folder nowhere
-grade --lecture 1 --submissions docs --json x -> --json is for a single submission
-grade --lecture 1 --again ann -> --submissions DIR is missing
-grade --lecture 1 --cluster tcp://here:1 -> --submissions DIR is missing
+grade --lecture 1 --submissions nowhere -> nowhere
+grade --lecture 1 --submissions docs --json x -> --json
+grade --lecture 1 --again ann -> --submissions DIR
+grade --lecture 1 --cluster tcp://here:1 -> --submissions DIR
 """
 """Commands with words of their answers; those that work begin with a word in capitals."""
 WORKING = {

@@ -1,6 +1,7 @@
 """`new --update` brings a newer handout into a student's folder, and loses no work."""
 
 import base64
+import csv
 import errno
 import hashlib
 import json
@@ -309,7 +310,8 @@ def test_grading_takes_neither_the_record_nor_a_copy_for_the_exercise(conflict, 
     shutil.copytree(conflict.folder, tmp_path / "class" / "ada")
     gradebook = tmp_path / "grades.csv"
     command("grade", "--lecture", 1, "--submissions", tmp_path / "class", "--gradebook", gradebook)
-    assert "has no file exercise1.py" in gradebook.read_text("utf-8")
+    (row,) = csv.DictReader(gradebook.read_text("utf-8-sig").splitlines())
+    assert (row["status"], "exercise1.py" in row["note"]) == ("no program", True)
 
 
 # -- sources
