@@ -25,7 +25,7 @@ from emulators.teaching.classroom.downloads.archives import DownloadFile
 from emulators.teaching.classroom.downloads.file_names import make_portable
 from emulators.teaching.classroom.downloads.systems import canvas
 from emulators.teaching.classroom.gradebook import class_results
-from emulators.teaching.classroom.gradebook.decisions import format_table_header
+from emulators.teaching.classroom.gradebook.decisions import Decision, format_table_header
 from emulators.teaching.classroom.gradebook.ownership import lock_results, read_owner
 from emulators.teaching.classroom.gradebook.table import match_rows
 from emulators.teaching.grading.cases.suites import load_cases
@@ -332,6 +332,25 @@ def test_a_choice_of_files_is_named_and_costs_no_points(files, total, snapshot):
 
 
 # -- decisions
+
+
+@pytest.mark.parametrize(
+    ("decision", "text"),
+    [
+        (Decision("seen"), "seen"),
+        (Decision("oral", total=5.0), "total set to 5: oral"),
+        (Decision("late", add=-1), "1 point less: late"),
+        (Decision("late", add=-2), "2 points less: late"),
+        (Decision("appeal", add=0.5), "0.5 points more: appeal"),
+        (Decision(same_as="red"), "same as red"),
+        (Decision("oral", total=0, same_as="red"), "total set to 0: oral"),
+        (Decision("appeal", add=1, same_as="red"), "same as red, 1 point more: appeal"),
+        (Decision("asked", total=2.5, file="a.py"), "file chosen, total set to 2.5: asked"),
+    ],
+)
+def test_decision_keeps_its_stored_text(decision, text):
+    # No snapshot: `.history` stores this text, so rewording it makes every old decision look new.
+    assert str(decision) == text
 
 
 @pytest.fixture
