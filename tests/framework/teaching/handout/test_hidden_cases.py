@@ -57,7 +57,8 @@ def solved(course):
 def test_the_instructor_counts_them(course, tmp_path, snapshot):
     report = tmp_path / "report.json"
     printed = command(*GRADE, "--course", course, *solved(course), "--json", report).out
-    assert json.loads(report.read_bytes())["points"] == 7
+    result = json.loads(report.read_bytes())
+    assert (result["points"], result["most"]) == (7, 7)
     [line] = [line for line in printed.splitlines() if "A secret sentence." in line]
     assert "4/4" in line
     assert line == snapshot
