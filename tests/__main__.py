@@ -1,6 +1,6 @@
 """`python3 tests`: test the framework quickly; `python3 tests --all`: all of it.
 
-The quick tests leave out what is marked `slow` or `content`, and most cases of what is marked
+The quick tests leave out what is marked `slow` or `very_slow`, and most cases of what is marked
 `sampled`. `tests/lectures`, which grades submissions, is not part of either. Other arguments go to
 pytest: `python3 tests -k gossip`. Missing tools are installed first.
 """
@@ -24,7 +24,7 @@ from tests.untouched import find_changed_exercises
 
 WORKERS = ["-n", str(os.cpu_count() or 1), "--dist", "worksteal"]
 PLUGINS = [
-    *("-p", "tests.selection"),
+    *("-p", "tests.sampling"),
     *("-p", "tests.garbage_collection"),
     *("-p", "tests.own_hashes"),
     *("-p", "tests.windows_lacks"),
@@ -45,7 +45,7 @@ DURATION = "It takes about 2 minutes on two cores. All of it: python3 tests --al
 def build_pytest_arguments(arguments: list[str]) -> list[str]:
     """Return the suite's own options, followed by the user's `arguments` other than `--all`."""
     overrides = [f"-o{setting}" for setting in SETTINGS]
-    marker_expression = "" if "--all" in arguments else "not slow"
+    marker_expression = "" if "--all" in arguments else "not slow and not very_slow"
     user_options = [argument for argument in arguments if argument != "--all"]
     return [*WORKERS, *PLUGINS, *overrides, "-ra", "-m", marker_expression, *user_options]
 
@@ -61,7 +61,7 @@ def main() -> int:
     status = int(pytest.main(build_pytest_arguments(arguments)))
 
     if not arguments:
-        print("Left out: slow tests and most checks of the course's content; --all runs them.")
+        print("Left out: the slow tests; --all runs them.")
     changed_files = find_changed_exercises()
     if changed_files:
         print(f"Left out, because you have changed them: {', '.join(changed_files)}")

@@ -3,6 +3,7 @@
 import csv
 import json
 import shutil
+from contextlib import chdir
 from pathlib import Path
 
 import msgspec
@@ -17,8 +18,8 @@ from tests.contract.helpers import FOLDER, GRADE_CLASS, VERSIONS, run
 from tests.framework.command_line import ROOT, process
 from tests.manual.reader import Reader
 
-SHARES = 20
-"""The recordings of a release are dealt to so many tests."""
+SHARES = 48
+"""The recordings are dealt to so many tests."""
 DEPARTURE = "something else"
 OLD_FAULT = "the release that made this recording was at fault"
 CORRECTED_STATUS = msgspec.toml.decode((FOLDER / "corrected_statuses.toml").read_bytes())
@@ -36,14 +37,16 @@ def since(first):
     return VERSIONS[VERSIONS.index(first) :]
 
 
+def read_runs(folder):
+    """Return the folder of the program and the exit status of each recording, by its name."""
+    return json.loads((folder / "runs.json").read_bytes())
+
+
 @pytest.fixture
 def runs(version, stored, monkeypatch):
-    """The folder of the program and the exit status of each recording, by its name.
-
-    A test chooses the release with its parameter `version`, and runs among that release's files.
-    """
+    """The runs of the release in the test's parameter `version`, among whose files it works."""
     monkeypatch.chdir(stored / version)
-    return json.loads(Path("runs.json").read_bytes())
+    return read_runs(stored / version)
 
 
 def replay(name, runs, options=""):
@@ -61,15 +64,48 @@ def test_version_is_above_that_of_every_release():
 # -- recordings and scenarios
 
 
-@pytest.mark.sampled(every=2 * SHARES)
-@pytest.mark.parametrize("share", range(SHARES))
-@pytest.mark.parametrize("version", VERSIONS)
-def test_recordings_replay_and_open_in_steps(version, runs, share):
-    for name in list(runs)[share::SHARES]:
+@pytest.fixture(scope="session")
+def recordings(stored):
+    """The version and the name of each recording, as ``distinct`` and ``repeated`` ones.
+
+    A recording is repeated if an earlier one differs only in its release and its program's digest.
+    """
+    contents = set()
+    groups = {"distinct": [], "repeated": []}
+    for version in VERSIONS:
+        for name in read_runs(stored / version):
+            first_line, _, events = (
+                (stored / version / f"{name}.jsonl").read_bytes().partition(b"\n")
+            )
+            header = json.loads(first_line) | {"release": None, "program": None}
+            content = json.dumps(header, sort_keys=True), events
+            groups["repeated" if content in contents else "distinct"].append((version, name))
+            contents.add(content)
+    return groups
+
+
+def check_replays(recordings, stored):
+    assert recordings
+    for version, name in recordings:
+        runs = read_runs(stored / version)
         expected_status = 1 if name in CORRECTED_STATUS.get(version, ()) else runs[name]["status"]
         for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
-            status, _, errors = replay(name, runs, options)
-            assert (status, DEPARTURE in errors) == (expected_status, False), (name, errors)
+            with chdir(stored / version):
+                status, _, errors = replay(name, runs, options)
+            assert status == expected_status, (version, name, errors)
+            assert DEPARTURE not in errors, (version, name)
+
+
+@pytest.mark.sampled(every=SHARES // 3)
+@pytest.mark.parametrize("share", range(SHARES))
+def test_distinct_recordings_replay_and_open_in_steps(recordings, stored, share):
+    check_replays(recordings["distinct"][share::SHARES], stored)
+
+
+@pytest.mark.very_slow
+@pytest.mark.parametrize("share", range(SHARES))
+def test_repeated_recordings_replay_and_open_in_steps(recordings, stored, share):
+    check_replays(recordings["repeated"][share::SHARES], stored)
 
 
 @pytest.mark.parametrize("version", VERSIONS[-1:])

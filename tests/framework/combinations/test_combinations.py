@@ -1,6 +1,5 @@
 """Random combinations of features keep the laws of laws.py."""
 
-import os
 import re
 import subprocess
 import sys
@@ -9,17 +8,17 @@ import pytest
 
 from tests.framework.combinations.cases import FOLLOW_UPS, KINDS
 from tests.framework.command_line import ROOT
+from tests.framework.fresh_seed import IS_FRESH, SEED
 
 BATCH_SIZE = 16
 """The first batch is just large enough to have each kind of case."""
-BATCH_COUNT = 19 if os.environ.get("ALL_COMBINATIONS") else 1
-"""`bash .ci/run all` sets the variable."""
+FIRST_SEEDS = [SEED + batch * BATCH_SIZE for batch in range(19)] if IS_FRESH else [0]
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1800)  # Each command has a limit of its own.
 @pytest.mark.skipif(sys.platform != "linux", reason="forks for each command, which needs Linux")
-@pytest.mark.parametrize("first_seed", range(0, BATCH_COUNT * BATCH_SIZE, BATCH_SIZE))
+@pytest.mark.parametrize("first_seed", FIRST_SEEDS)
 def test_the_laws_hold(first_seed):
     arguments = ["-m", "tests.framework.combinations", str(first_seed), str(BATCH_SIZE)]
     batch = subprocess.run([sys.executable, *arguments], cwd=ROOT, capture_output=True, text=True)

@@ -1,7 +1,6 @@
 """Each kind of fault keeps its contract in every lecture and network, whoever causes it."""
 
 import json
-import os
 from contextlib import closing, suppress
 from dataclasses import replace
 from random import Random
@@ -17,9 +16,9 @@ from emulators.support.base.errors import UsageError
 from emulators.support.base.old_rules import OldRules
 from tests.framework.command_line import ROOT
 from tests.framework.fault_contracts import CHECKS, find_broken_contracts
+from tests.framework.fresh_seed import SEED
 from tests.framework.recordings import Case, main_cases, record
 
-SEED = int(os.environ.get("MONKEY_SEED", "1"))
 SOLVED = [case._replace(folder="solution") if case.lecture else case for case in main_cases()]
 CASES = [
     pytest.param(case, id=str(case), marks=() if index % 11 == 0 else pytest.mark.slow)

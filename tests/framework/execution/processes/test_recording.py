@@ -158,7 +158,16 @@ def test_of_a_process_that_was_killed_everything_is_known_that_others_could_see(
     assert any(line.e == "crash" and line.d == 1 for line in lines(file))
 
 
+@pytest.fixture
+def without_nohup():
+    """If the tests were started with `nohup`, the runs that they start would ignore SIGHUP too."""
+    previous = signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    yield
+    signal.signal(signal.SIGHUP, previous)
+
+
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")
+@pytest.mark.usefixtures("without_nohup")
 @pytest.mark.parametrize("name", ["SIGKILL", "SIGHUP"])
 def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(file, name):
     with started(*TALK, "Talker", "--max-time", "100", "--record", str(file)) as run:

@@ -367,9 +367,9 @@ ALL = list(load_mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
-@pytest.mark.sampled(every=10)
-@pytest.mark.parametrize("mutant", {mutant.lecture: mutant for mutant in ALL}.values(), ids=str)
-def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
+@pytest.mark.sampled(every=250)
+@each_mutant
+def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     if mutant.lecture == 10:
         need_rust("cryptography")

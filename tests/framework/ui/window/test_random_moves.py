@@ -1,6 +1,5 @@
 """An instructor who improvises meets no error, no refusal of an enabled item, and no hang."""
 
-import os
 import sys
 import traceback
 from contextlib import suppress
@@ -10,15 +9,13 @@ import pytest
 from docs.tools.scene_page import read_scenes
 from docs.tools.scene_player import SceneError, use_window
 from tests.framework.command_line import ROOT
+from tests.framework.fresh_seed import IS_FRESH, SEED
 from tests.framework.ui.window.monkey import Monkey
 
-IS_LONG = bool(os.environ.get("ALL_COMBINATIONS"))
-"""`bash .ci/run all` sets the variable."""
-SEED = os.environ.get("MONKEY_SEED", "1")
 LIVE_COMMANDS = {str(scene.lecture): scene.arguments for scene in read_scenes()}
 # The scene of lecture 20 has no clients, which may return before their last answer arrives.
 LIVE_COMMANDS["Dynamo"] = [*LIVE_COMMANDS["20"], "--algorithm", "Dynamo", "--devices", "7"]
-if IS_LONG:
+if IS_FRESH:
     MOVES = {"live": 520, "automatic": 360, "watch": 80}
     RUNS = [(lecture, mode) for lecture in LIVE_COMMANDS for mode in MOVES]
     RUNS.remove(("Dynamo", "watch"))
@@ -46,7 +43,7 @@ def test_random_moves_find_nothing(lecture, mode, monkeypatch, tmp_path):
     reports = []
 
     def play(window):
-        monkey = Monkey(window, f"{SEED} {lecture} {mode}", is_timed=IS_LONG)
+        monkey = Monkey(window, f"{SEED} {lecture} {mode}", is_timed=IS_FRESH)
 
         def report_exception(kind, error, trace):
             monkey.report(repr(error), "".join(traceback.format_exception(error)))
