@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-THAW_INTERVAL_SECONDS = 60
+THAW_INTERVAL_SECONDS = 180
 _last_thaw = time.monotonic()
 
 

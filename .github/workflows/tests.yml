@@ -66,11 +66,15 @@ jobs:
           cd course
           exercise-runner --lecture 0 --algorithm PingPong --type async --devices 3
 
-  slow:
-    name: All slow tests and checks of the course
+  weekly:
+    name: Weekly, ${{ matrix.stages }}
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        stages: [slow very_slow, random]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -81,7 +85,7 @@ jobs:
           node-version: 26
       # The check runs as root, and git trusts only the owner of a checkout.
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: sudo env "PATH=$PATH" bash .ci/run all slow
+      - run: sudo env "PATH=$PATH" bash .ci/run ${{ matrix.stages }}
 
   same-as-linux:
     name: The same recording and grades under Wine

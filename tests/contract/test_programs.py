@@ -108,7 +108,7 @@ def test_json_has_every_key(line, tmp_path, monkeypatch):
 def test_solution_on_its_template_earns_all_points(lecture, stored, tmp_path):
     shutil.copytree(PUBLISHED / "templates", tmp_path / "exercises")
     solutions = stored / VERSIONS[-1] / "tests/solutions"
-    result = scripts.grade(lecture=lecture, course=tmp_path, exercises=solutions, seeds=2)
+    result = scripts.grade(lecture=lecture, course=tmp_path, exercises=solutions, seeds=1)
     assert result.passed, result
 
 

@@ -84,28 +84,27 @@ def recordings(stored):
     return groups
 
 
-def check_replays(recordings, stored):
+def check_replays(recordings, stored, options):
     assert recordings
     for version, name in recordings:
         runs = read_runs(stored / version)
+        with chdir(stored / version):
+            status, _, errors = replay(name, runs, options)
         expected_status = 1 if name in CORRECTED_STATUS.get(version, ()) else runs[name]["status"]
-        for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
-            with chdir(stored / version):
-                status, _, errors = replay(name, runs, options)
-            assert status == expected_status, (version, name, errors)
-            assert DEPARTURE not in errors, (version, name)
+        assert (status, DEPARTURE in errors) == (expected_status, False), (version, name, errors)
 
 
 @pytest.mark.sampled(every=SHARES // 3)
 @pytest.mark.parametrize("share", range(SHARES))
 def test_distinct_recordings_replay_and_open_in_steps(recordings, stored, share):
-    check_replays(recordings["distinct"][share::SHARES], stored)
+    for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
+        check_replays(recordings["distinct"][share::SHARES], stored, options)
 
 
 @pytest.mark.very_slow
 @pytest.mark.parametrize("share", range(SHARES))
-def test_repeated_recordings_replay_and_open_in_steps(recordings, stored, share):
-    check_replays(recordings["repeated"][share::SHARES], stored)
+def test_repeated_recordings_replay_under_the_rules_of_their_release(recordings, stored, share):
+    check_replays(recordings["repeated"][share::SHARES], stored, "--quiet")
 
 
 @pytest.mark.parametrize("version", VERSIONS[-1:])

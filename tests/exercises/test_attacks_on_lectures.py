@@ -7,7 +7,7 @@ from emulators.search.stress.model import models_of
 from emulators.search.stress.search import stress
 from emulators.teaching.grading.mutants import SOLUTIONS, load_mutants
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def attack(lecture, algorithm, folder, runs, **options):

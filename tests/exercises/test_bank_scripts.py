@@ -6,7 +6,7 @@ import pytest
 
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 START = "StartMaster; CreateNode 1 1000; CreateNode 2 500; CreateNode 3 0; "
 KINDS = ["sync", "async"]
 

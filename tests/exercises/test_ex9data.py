@@ -15,7 +15,7 @@ from ex9data import make_books
 from ex9data.files import read_counts, read_text, results_folder, text_files, write_counts
 from ex9data.unpack import ARCHIVE, PROJECT, BooksError, ensure_books, read_archive
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 # Of the archive, as `sha256sum ex9data/books.zip` prints it.
 ARCHIVE_SHA256 = "1d99cf18e8cb42fc81d497452da9fca4db84a9e2c5ec5f6701d12b832cdb7d03"

@@ -4,7 +4,7 @@ import pytest
 
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 KINDS = ("sync", "async")
 SIZES = (2, 3, 4, 10, 50)
 

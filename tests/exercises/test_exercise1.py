@@ -10,7 +10,7 @@ from tests.framework.command_line import command
 from tests.framework.teaching.grading.suites import judging
 from tests.solutions.exercise1 import telephone_calls
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 KINDS = ("sync", "async")
 SIZES = (2, 3, 50)
 
@@ -129,6 +129,7 @@ def test_a_number_in_a_message_of_the_students_design_is_not_called_a_secret(tmp
     assert verdict.happened == "device 0 has only 1 of 3 secrets in _secrets"
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("name", "points"),
     [("endless_ping_pong", [2, 1, 0, 1]), ("sends_without_waiting", [0, 0, 0, 0])],
@@ -149,6 +150,7 @@ FORGETS_LATE = """
     def tell("""
 
 
+@pytest.mark.very_slow
 def test_a_flood_that_forgets_its_secrets_late_in_larger_networks_is_caught(tmp_path):
     load_runaways()["endless_ping_pong"]._replace(new=FORGETS_LATE[1:]).write(tmp_path)
     graded = judging(1, tmp_path, evidence=False)
@@ -170,6 +172,7 @@ def test_a_flood_that_invents_a_secret_late_is_caught(tmp_path):
     assert "passes on 99" in graded.grade(graded.cases["no_secret_comes_from_nowhere"]).happened
 
 
+@pytest.mark.very_slow
 def test_a_report_that_follows_only_a_part_of_a_flood_does_not_claim_to_count_it(tmp_path):
     load_runaways()["sends_without_waiting"].write(tmp_path)
     options = ("--lecture", 1, "--algorithm", "Gossip", "--type", "async", "--devices", 2)

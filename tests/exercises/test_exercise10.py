@@ -6,7 +6,7 @@ from exercises import exercise10 as given
 from lectures.lecture10_blockchain.signatures import is_signed, public_key, sign
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 KINDS = ["sync", "async"]
 
 

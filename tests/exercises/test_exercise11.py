@@ -9,7 +9,7 @@ from emulators.execution.runs.load_errors import Misfit
 from exercises import exercise11 as template
 from tests.exercise_runs import EXERCISES, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(autouse=True)

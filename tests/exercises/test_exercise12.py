@@ -14,7 +14,7 @@ from exercises import exercise12 as template
 from tests.exercise_runs import run
 from tests.framework.command_line import command
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 # -- the template: the network
 

@@ -9,7 +9,6 @@ from lectures.lecture13_bank.properties import ChannelStates, Conservation, Cons
 from lectures.lecture13_bank.record_rules import ClosingRule, MoneyRules
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 
@@ -35,6 +34,7 @@ def test_no_money_is_lost_between_the_nodes(kind):
     assert sum(balances) == 6000
 
 
+@pytest.mark.slow
 def test_devices_say_what_they_are():
     result = run(13, "Bank", devices=4, settings={"TRANSFERS": 0})
     names = [device.appearance()["name"] for device in result.devices]
@@ -44,6 +44,7 @@ def test_devices_say_what_they_are():
 # -- the solution
 
 
+@pytest.mark.slow
 def test_snapshots_overlap():
     result = run(13, "Bank", "async", 8, solution=True, settings={"SNAPSHOTS": 6})
     cuts = [event.subject for event in result.trace if event.kind == "cut"]
@@ -51,11 +52,13 @@ def test_snapshots_overlap():
     assert len(cuts) == 6 * 6
 
 
+@pytest.mark.slow
 def test_without_fifo_snapshots_are_wrong():
     broken = [seed for seed in range(8) if violations(seed, FIFO=False)]
     assert len(broken) > 4
 
 
+@pytest.mark.slow
 def test_the_records_of_a_correct_bank_are_checked_without_copying_a_node(monkeypatch):
     monkeypatch.delattr(
         "emulators.execution.properties.snapshots.plain_snapshot.SnapshotCache.snapshot"

@@ -16,7 +16,7 @@ from tests.framework.stepping_helpers import picture
 from tests.framework.teaching.grading.suites import Outcome, judging, told
 from tests.solutions.exercise14 import MonitorDevice
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 KINDS = ["sync", "async"]
 
 
@@ -121,6 +121,7 @@ def verdicts_after(old, new, folder):
     return list(judging(14, folder, names=MONITORS, seeds=2, evidence=False).grade_all())
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -135,12 +136,14 @@ def test_what_the_text_allows_costs_nothing(old, new, tmp_path):
     assert all(verdict.has_full_points for verdict in verdicts), told(verdicts)
 
 
+@pytest.mark.very_slow
 def test_requests_that_are_sent_twice_break_only_a_rule(tmp_path):
     send = "self.medium.send(template.MonitorRequest(self.index, other, number))"
     verdicts = verdicts_after(send, f"{send}; {send}", tmp_path)
     assert [verdict.only_rule for verdict in verdicts if not verdict.has_full_points] == [True]
 
 
+@pytest.mark.very_slow
 def test_a_stack_in_the_token_keeps_no_case_from_running(tmp_path):
     outcomes = {verdict.outcome for verdict in verdicts_after("pop(0)", "pop()", tmp_path)}
     assert outcomes == {Outcome.PASSED, Outcome.FAILED}

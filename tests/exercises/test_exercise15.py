@@ -16,7 +16,7 @@ from emulators.ui.cli import main as command_line
 from lectures.lecture15_game.server import Server
 from tests.exercise_runs import EXERCISES, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 KINDS = ["sync", "async"]
 BRIEF = {"OPERATIONS_PER_CLIENT": 4}
 
@@ -244,6 +244,7 @@ def test_a_game_that_cannot_be_played_is_refused_in_one_line(arguments, text, ca
     assert text in line
 
 
+@pytest.mark.very_slow
 def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     with_tie_breaker = "2 * len(answers()) + (self.nodes[0] in answers()) > len(self.nodes)"
     edit = ("len(answers()) >= count", with_tie_breaker)
@@ -254,6 +255,7 @@ def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     assert (verdict.only_rule, verdict.points) == (True, 0.75)
 
 
+@pytest.mark.very_slow
 def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
     heartbeat_with_value = (
         "self.send_message(node, AliveMessage())",

@@ -12,7 +12,6 @@ from exercises.exercise16 import coterie_of
 from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.teaching.grading.suites import judging, told
 
-pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 LONG = {"max_rounds": 600, "max_time": 60}
 
@@ -32,6 +31,7 @@ def is_deadlocked(result):
 # -- quorums
 
 
+@pytest.mark.slow
 def test_any_two_coteries_of_any_network_intersect():
     for devices in range(2, 50):
         coteries = [set(coterie_of(index, devices)) for index in range(devices)]
@@ -39,6 +39,7 @@ def test_any_two_coteries_of_any_network_intersect():
         assert all(first & second for first, second in combinations(coteries, 2))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rows", [2, 3, 5, 8])
 def test_in_a_square_a_coterie_is_a_row_and_a_column(rows):
     sizes = {len(coterie_of(index, rows * rows)) for index in range(rows * rows)}
@@ -48,6 +49,7 @@ def test_in_a_square_a_coterie_is_a_row_and_a_column(rows):
 # -- the promises
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rounds", [1, 5, 9])
 def test_a_device_is_inside_for_the_rounds_that_were_set(rounds):
     result = run(16, "Sanders", devices=9, seed=1, settings={"TIME_INSIDE": rounds})
@@ -61,6 +63,7 @@ def test_a_device_is_inside_for_the_rounds_that_were_set(rounds):
     assert lengths == {rounds * 100_000}
 
 
+@pytest.mark.slow
 def test_without_inquire_the_devices_wait_for_ever():
     with_it = run(16, "Sanders", devices=9, seed=1, settings={"P": 0.8})
     without = run(16, "Maekawa", devices=9, seed=1, settings={"P": 0.8})
@@ -68,6 +71,7 @@ def test_without_inquire_the_devices_wait_for_ever():
     assert with_it.failures == []
 
 
+@pytest.mark.slow
 def test_a_device_shows_where_it_is():
     result = run(16, "Sanders", devices=9, seed=1)
     shown = {device.index: device.appearance() for device in result.devices}
@@ -94,12 +98,14 @@ def latencies(result):
     return taken
 
 
+@pytest.mark.slow
 def test_half_of_the_messages_are_late():
     taken = latencies(run(16, "Sanders", devices=25, seed=1))
     assert set(taken) == {1, 3}
     assert taken[3] / taken.total() == pytest.approx(0.5, abs=0.05)
 
 
+@pytest.mark.slow
 def test_what_is_asked_for_is_put_over_the_network_of_the_lecture():
     result = run(16, "Sanders", devices=9, seed=1, network=Network(loss=0.1))
     assert result.statistics.lost > 0
@@ -124,6 +130,7 @@ def test_one_lost_message_stops_everybody(kind):
 # -- the log
 
 
+@pytest.mark.slow
 def test_the_log_has_the_deferred_requests_of_each_voter():
     result = run(16, "Sanders", devices=9, seed=1, settings={"LOG_QUEUES": True}, max_rounds=40)
     last = {event.device: str(event.subject) for event in result.trace if event.kind == "log"}
@@ -133,6 +140,7 @@ def test_the_log_has_the_deferred_requests_of_each_voter():
         assert last[device.index] == f"deferred: {queue or 'nobody'}"
 
 
+@pytest.mark.very_slow
 def test_a_channel_that_waits_for_two_acknowledgments_breaks_only_a_rule(tmp_path):
     forget = "self.unanswered.pop(message.number, None)"
     on_the_second = f"""\
@@ -145,6 +153,7 @@ if message.number in self.handled:
     assert [verdict.points for verdict in verdicts] == [1, 0.75, 1.5, 1.5], told(verdicts)
 
 
+@pytest.mark.very_slow
 def test_a_renamed_constant_of_the_template_costs_nothing(tmp_path):
     template = (EXERCISES / "exercise16.py").read_text(encoding="utf-8")
     solution = (SOLUTIONS / "exercise16.py").read_text(encoding="utf-8")

@@ -12,7 +12,7 @@ from lectures.lecture17_rpc.picture import PICTURE
 from tests.exercise_runs import SOLUTIONS, run
 from tests.lectures import test_lecture17
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 NUMBER_IS_KEPT = "            self.latest[request.source] = request.number\n"
 
 

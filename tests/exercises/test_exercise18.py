@@ -20,7 +20,7 @@ from lectures.lecture18_raft.server_state import ServerState
 from tests.exercise_runs import run
 from tests.framework.command_line import command
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}
 
 

@@ -9,7 +9,7 @@ from emulators.support.base.errors import UsageError
 from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 DOWN = {"crash": [{"device": 0, "at": 3}]}
 UNHEARD = {
     "link": [{"from": 1, "to": 0, "loss": 1}],

@@ -7,7 +7,6 @@ import pytest
 from emulators.execution.runs.run import EXERCISES
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
 KINDS = ("sync", "async")
 # Long enough for all tables to converge.
 LIMITS = {"sync": {"max_rounds": 60}, "async": {"max_time": 10}}
@@ -46,6 +45,7 @@ def found_distances(device):
 # -- the template
 
 
+@pytest.mark.slow
 def test_messages_say_what_is_in_them():
     result = run(2, "RipCommunication", "sync", devices=3, seed=1, max_rounds=2)
     texts = [str(message) for message in sent(result)]
@@ -54,6 +54,7 @@ def test_messages_say_what_is_in_them():
     assert str(message) == "RoutableMessage 1 -> 2: from 0 to 3: hello"
 
 
+@pytest.mark.slow
 def test_a_message_to_an_unknown_destination_is_dropped_with_a_word():
     result = run(2, "RipCommunication", "sync", devices=4, seed=1, max_rounds=2)
     device = result.devices[0]
@@ -86,6 +87,7 @@ class Pasted(RipCommunication):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_pasted_init_and_merge_may_be_written_with_calls_and_change_the_table_in_place(
     kind, tmp_path
@@ -148,11 +150,13 @@ def merge_violations(algorithm, folder, seed):
     return result.violations
 
 
+@pytest.mark.slow
 def test_a_merge_that_stops_after_the_first_offer_is_reported(tmp_path):
     (violation,) = merge_violations("FirstOfferOnly", tmp_path, seed=1)
     assert "but skips the new route to device" in violation.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["SendsAfterEachRow", "OneTablePerRound", "SkipsDetours"])
 def test_a_merge_may_send_early_postpone_tables_and_skip_detours(algorithm, tmp_path):
     for seed in range(3):
@@ -162,6 +166,7 @@ def test_a_merge_may_send_early_postpone_tables_and_skip_detours(algorithm, tmp_
 # -- the two completion rules
 
 
+@pytest.mark.slow
 def test_in_async_rule_a_holds_too_early_and_rule_b_exactly_once():
     too_early = 0
     for seed in range(4):
@@ -171,6 +176,7 @@ def test_in_async_rule_a_holds_too_early_and_rule_b_exactly_once():
     assert too_early > 0
 
 
+@pytest.mark.slow
 def test_who_stops_right_after_its_own_message_leaves_others_waiting():
     ends = {solved("HastyRip", "async", seed=seed).ended[:5] for seed in range(10)}
     assert "limit" in ends
@@ -179,6 +185,7 @@ def test_who_stops_right_after_its_own_message_leaves_others_waiting():
 # -- failing links and negative costs
 
 
+@pytest.mark.slow
 def test_a_row_that_leads_back_to_the_receiver_makes_its_own_row_infinite():
     device = solved("LinkFailureRip", "sync", devices=10, max_rounds=2).devices[1]
     device.routing_table = {0: (0, 1), 7: (0, 4)}
@@ -197,6 +204,7 @@ def test_with_a_negative_cost_the_tables_never_converge(kind):
     assert len(sent(results[1])) > 1.5 * len(sent(results[0]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("size", [3, 10])
 def test_without_echoes_a_negative_cost_does_converge(kind, size):

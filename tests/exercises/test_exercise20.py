@@ -22,7 +22,7 @@ from lectures.lecture20_eventual_consistency.specifications import (
 )
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]})
 
 

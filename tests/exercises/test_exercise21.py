@@ -45,7 +45,7 @@ def test_captions_describe_the_recorded_run():
     assert to_plain_text(steps[19].sentence) == "Shard 0 cannot leave group 1 yet: key e is locked"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_search_finds_no_second_result_of_the_solution():
     options = ("--algorithm", "FixedShards", "--set", "OPERATIONS=1", "--check", "same_result")
     solution = ("--lecture", 21, "--exercises", SOLUTIONS)

@@ -9,7 +9,7 @@ from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
 from tests.framework.teaching.grading.suites import judging
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def report(tmp_path, algorithm, old, new, kind="async"):

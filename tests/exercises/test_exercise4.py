@@ -13,7 +13,6 @@ from tests.exercise_runs import EXERCISES, run
 from tests.framework.command_line import command
 from tests.framework.teaching.grading.suites import judging, told
 
-pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 
@@ -27,6 +26,7 @@ def is_deadlocked(result):
 # -- mutual exclusion
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_an_entry_by_way_of_the_coordinator_takes_three_messages(kind):
     result = run(4, "Centralised", kind, devices=5, seed=2, max_rounds=100, max_time=10)
@@ -37,6 +37,7 @@ def test_an_entry_by_way_of_the_coordinator_takes_three_messages(kind):
     assert sent["REQUEST"] - sent["RELEASE"] <= 4
 
 
+@pytest.mark.slow
 def test_centralised_uses_the_chosen_coordinator_and_later_definitions_of_its_roles(tmp_path):
     source = (EXERCISES / "exercise4.py").read_text(encoding="utf-8")
     for role in ("Coordinator", "Requester"):
@@ -50,6 +51,7 @@ def test_centralised_uses_the_chosen_coordinator_and_later_definitions_of_its_ro
         assert [device.pasted for device in result.devices] == expected
 
 
+@pytest.mark.slow
 def test_an_explanation_leaves_out_how_centralised_chose_the_class_of_a_device():
     options = "--lecture 4 --algorithm Centralised --devices 2 --entries 1 --losses 1"
     report = command("explore", *options.split()).out
@@ -57,6 +59,7 @@ def test_an_explanation_leaves_out_how_centralised_chose_the_class_of_a_device()
     assert "index == COORDINATOR" not in report
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_ring_has_one_token(kind):
     result = run(4, "TokenRing", kind, devices=5, seed=2, max_rounds=100, max_time=10)
@@ -68,6 +71,7 @@ def test_the_ring_has_one_token(kind):
     assert places == [(1 + turn) % 5 for turn in range(len(places))]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("devices", [2, 6])
 def test_ricart_and_agrawala_enter_with_2_n_minus_1_messages(kind, devices):
@@ -87,6 +91,7 @@ def test_ricart_and_agrawala_enter_with_2_n_minus_1_messages(kind, devices):
     assert len(entered) == devices
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("seed", range(2))
 def test_the_older_request_of_ricart_and_agrawala_goes_first(kind, seed):
@@ -122,6 +127,7 @@ def test_suzuki_and_kasami_enter_with_0_or_n_messages(kind, devices):
     assert seen == {0, devices}
 
 
+@pytest.mark.slow
 def test_any_two_voting_sets_of_maekawa_overlap():
     for devices in (*range(2, 18), 50):
         result = run(4, "Maekawa", "sync", devices=devices, seed=1, max_rounds=1)
@@ -130,6 +136,7 @@ def test_any_two_voting_sets_of_maekawa_overlap():
         assert all(first & second for first, second in combinations(sets, 2))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_maekawa_without_inquiry_can_deadlock(kind):
     runs = (run(4, "Maekawa", kind, devices=3, seed=seed, max_rounds=150) for seed in range(10))
@@ -139,6 +146,7 @@ def test_maekawa_without_inquiry_can_deadlock(kind):
 # -- elections
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "messages"),
     [
@@ -154,11 +162,13 @@ def test_messages_of_chang_and_roberts(settings, messages):
     assert sum(event.kind == "send" for event in result.trace) == messages
 
 
+@pytest.mark.slow
 def test_the_largest_starts_and_the_bully_needs_n_minus_1_messages():
     result = run(4, "Bully", "sync", devices=10, seed=1, settings={"STARTER": 9})
     assert sum(event.kind == "send" for event in result.trace) == 9
 
 
+@pytest.mark.slow
 def test_a_bully_that_waits_too_short_makes_two_leaders():
     settings = {"ANSWER_ROUNDS": 1}
     result = run(
@@ -170,12 +180,14 @@ def test_a_bully_that_waits_too_short_makes_two_leaders():
 # -- the template
 
 
+@pytest.mark.slow
 def test_in_a_sync_network_a_pinger_hears_one_ping_per_turn():
     result = run(4, "Pinger", "sync", devices=4, seed=1)
     assert [device._heard for device in result.devices] == [[1] * 5] * 4
     assert result.ended == "done"
 
 
+@pytest.mark.slow
 def test_in_an_async_network_a_pinger_also_hears_none_or_two():
     result = run(4, "Pinger", "async", devices=10, seed=1)
     heard = {turn for device in result.devices for turn in device._heard}
@@ -206,12 +218,14 @@ def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):
     assert heard_inside(beside) > 0
 
 
+@pytest.mark.slow
 def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
     (mutant,) = (mutant for mutant in load_mutants(4) if mutant.name == "lost_token_stays_lost")
     config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
     assert stress(models_of(config), runs=10, effort=0).found.signature == ("carries_on",)
 
 
+@pytest.mark.slow
 def test_a_ring_that_listens_while_inside_without_a_thread_breaks_only_a_rule(tmp_path):
     start_thread = "        threading.Thread(target=self.work_and_release).start()\n"
     listen_meanwhile = """\

@@ -35,7 +35,6 @@ from tests.framework.teaching.grading.suites import judging, told
 from tests.solutions.exercise5 import FifoTOSEQMulticast, ReliableFifoTOSEQMulticast
 from tests.solutions.exercise5 import ISISMulticast as SolvedISISMulticast
 
-pytestmark = pytest.mark.content
 PICTURES = Path(__file__).resolve().parents[2] / "docs/lectures/pictures"
 
 
@@ -62,6 +61,7 @@ def test_an_order_that_is_not_promised_is_broken_by_some_run(algorithm, order):
     assert any(run(5, algorithm, "async", 4, seed, **options).violations for seed in range(20))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("multicast", "agreed"), [(ISISMulticast, 7), (SolvedISISMulticast, (7, 0))]
 )
@@ -86,6 +86,7 @@ def test_isis_proposes_a_larger_number_than_any_that_was_agreed(multicast, agree
 # --- losses and crashes -------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["async", "sync"])
 def test_lost_messages_are_asked_for_and_sent_again(network):
     for seed in range(2):
@@ -158,12 +159,14 @@ def notebooks(kind, devices):
     ]
 
 
+@pytest.mark.slow
 def test_only_reliable_multicast_survives_a_sender_that_crashes_half_way():
     message = ((4, 1), "last")
     assert delivered_after_crash(ReliableMulticast, 2, message) == [["last"]] * 4
     assert delivered_after_crash(BasicMulticast, 2, message) == [[], [], [message], []]
 
 
+@pytest.mark.slow
 def test_fifo_total_order_is_reliable_over_reliable_multicast_only():
     message = ((4, 1), "last")
     assert delivered_after_crash(FifoTOSEQMulticast, 0, message) == [["last"], [], [], []]
@@ -184,6 +187,7 @@ LAYERS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("multicast", LAYERS)
 def test_an_application_can_be_passed_in(multicast, monkeypatch):
     monkeypatch.setattr(IPMulticast, "LOSS", 0)
@@ -197,6 +201,7 @@ def test_an_application_can_be_passed_in(multicast, monkeypatch):
         assert sorted(contents) == ["hello from 0", "hello from 1", "hello from 2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("multicast", LAYERS)
 def test_a_message_of_an_unknown_kind_is_forwarded_to_the_application(multicast):
     def kind(index, number_of_devices, medium):
@@ -226,6 +231,7 @@ def pictures():
     del sys.modules[spec.name]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [6, 7, 8])
 def test_a_vector_clock_is_smaller_exactly_where_there_is_a_path(pictures, seed):
     points = pictures.record_points(seed)
@@ -246,6 +252,7 @@ def test_a_vector_clock_is_smaller_exactly_where_there_is_a_path(pictures, seed)
         }
 
 
+@pytest.mark.slow
 def test_exercise_and_solution_show_the_same_run():
     exercise, solution = (
         ET.parse(PICTURES / f"{name}.svg").getroot()
@@ -294,16 +301,19 @@ def verdicts_on_groups(methods, folder):
     return list(judging(5, folder, names=names, seeds=2, evidence=False).grade_all())
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("methods", [SENT_TO_ALL, AS_BYTES], ids=["sent_to_all", "as_bytes"])
 def test_groups_are_judged_by_deliveries_and_not_by_messages(methods, tmp_path):
     verdicts = verdicts_on_groups(methods, tmp_path)
     assert sum(verdict.points for verdict in verdicts) == 3, told(verdicts)
 
 
+@pytest.mark.very_slow
 def test_a_missing_delivery_is_found_although_contents_travel_as_bytes(tmp_path):
     assert "but device 0 has not" in verdicts_on_groups(DROPS_SOME, tmp_path)[0].happened
 
 
+@pytest.mark.slow
 def test_dropping_late_contents_earns_only_the_points_for_total_order(tmp_path):
     (mutant,) = (mutant for mutant in load_mutants(5) if mutant.name == "late_ones_are_dropped")
     names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
@@ -340,6 +350,7 @@ class FifoTOSEQMulticast(TOSEQMulticast):
 """
 
 
+@pytest.mark.very_slow
 def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_path):
     next_class = "class FifoOverlapMulticast("
     edits = ((next_class, IN_BATCHES + next_class),)
@@ -349,6 +360,7 @@ def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_pat
     assert sum(verdict.points for verdict in verdicts) == 6, told(verdicts)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "method", "parameter"),
     [

@@ -6,7 +6,7 @@ import pytest
 
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def decisions(result, but=()):

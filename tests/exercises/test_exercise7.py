@@ -10,7 +10,7 @@ from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.teaching.grading.suites import judging, told
 from tests.solutions import exercise7 as solutions
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def leaders(result):

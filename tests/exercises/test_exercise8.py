@@ -5,7 +5,7 @@ import pytest
 from exercises import exercise8 as given
 from tests.exercise_runs import EXERCISES, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 SHORT = {"PATIENCE": 20, "ATTEMPTS": 1}  # the clients give up soon
 
 

@@ -14,7 +14,7 @@ from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template
 from tests.exercise_runs import EXERCISES, SOLUTIONS, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 NETWORKS = ("sync", "async")
 TEXTS = {  # small books
     "a.txt": "One word, two words: three WORDS!\n",

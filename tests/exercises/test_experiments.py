@@ -9,7 +9,7 @@ from docs.lectures.pictures.draw_experiments import HERE, SOLUTIONS, TEMPLATES, 
 from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import in_one_process
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 SWEEPS = find_sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}
 LAWS = [

@@ -17,7 +17,7 @@ from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.views.visualization.sentence_facts import list_numbers
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def key_moments(lecture, algorithm, devices, exercises=SOLUTIONS, seed=2, **options):

@@ -7,7 +7,7 @@ from emulators.engine.scenarios.network import Network
 from emulators.MessageStub import MessageStub
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 class Vote(MessageStub):

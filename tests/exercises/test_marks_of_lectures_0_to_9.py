@@ -9,7 +9,6 @@ from emulators.execution.course.catalog import BUILTIN_COURSE
 from emulators.views.visualization.annotations import parse_annotations
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
 ONE_CONTENT = {"settings": {"CONTENTS": 1}, "max_rounds": 30}
 ONE_RECORD = {"settings": {"RECORDS_PER_CLIENT": 1}}
 TWO_BOOKS = {"settings": {"NUMBER_OF_BOOKS": 2}}

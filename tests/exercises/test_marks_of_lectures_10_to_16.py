@@ -13,7 +13,6 @@ from emulators.views.export.watch_file import read_watch_file
 from emulators.views.visualization.annotations import parse_annotations
 from emulators.views.visualization.lookahead import Lookahead
 
-pytestmark = pytest.mark.content
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
 
 
@@ -50,6 +49,7 @@ class Unusual:
         vars(self).update(dict.fromkeys(names.split(), content))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lecture", range(10, 17))
 def test_state_that_is_kept_in_another_way_gives_no_marks(lecture):
     picture = BUILTIN_COURSE[lecture].picture

@@ -12,7 +12,7 @@ from emulators.views.visualization.lookahead import Lookahead, NoChange
 from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
 
-pytestmark = [pytest.mark.content, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 POINTS = [
     (0, "PingPong", 3, 1),
@@ -142,7 +142,6 @@ def test_a_requested_transfer_is_followed_among_the_random_ones(snapshot):
     assert sentences == snapshot
 
 
-@pytest.mark.slow
 def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers(snapshot):
     crash = ("live", "request 0 multicast", 5, "drop 3", "drop 4", "crash 0")
     sentences = list_key_moments(solved(5, "ReliableMulticast", 4), *crash, 5, "duplicate 7")[:3]
@@ -150,7 +149,6 @@ def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers(sn
     assert sentences == snapshot
 
 
-@pytest.mark.slow
 def test_the_search_ends_in_a_run_whose_devices_only_count_time(snapshot):
     (moment,) = list_key_moments(solved(20, "Dynamo", 7), "live", "request 5 get")
     assert moment == snapshot

@@ -19,7 +19,7 @@ from exercises.exercise15 import LEVELS, ClientWriteRequest
 from tests.exercise_runs import run
 from tests.framework.ui.website.page import ask
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 READ = 'todo("Node.process_read_request: determine the value and return it")'
 WRITE = 'todo("Node.process_write_request: store the value and confirm the write")'
 OWN_COPY = (

@@ -6,7 +6,7 @@ from emulators.engine.events.model import as_event
 from emulators.support.base.time_units import ROUND
 from lectures.lecture15_game.score import Score
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def scored(*answers):

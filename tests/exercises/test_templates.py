@@ -99,7 +99,6 @@ def test_a_template_runs_and_says_once_what_is_missing(number, algorithm, kind):
     assert result.output.count("Not implemented yet") == len(result.todos)
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("devices", ["the least", pytest.param(50, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(("number", "algorithm"), RUNNABLE)
@@ -110,7 +109,7 @@ def test_a_template_runs_with_few_and_with_many_devices(number, algorithm, devic
         assert went_well(result, number, kind)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_templates_run_in_any_folder_and_import_in_the_ordinary_way(tmp_path):
     mine = shutil.copytree(EXERCISES, tmp_path / "mine", ignore=shutil.ignore_patterns("__*"))
     what = ["--lecture", "9", "--algorithm", "MapReduceNetwork", "--devices", "6"]
@@ -158,7 +157,6 @@ def story(result):
     return [(event.kind, event.time, event.device, str(event.message)) for event in result.trace]
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("generation", ["properties", "calls"])
 @pytest.mark.parametrize(

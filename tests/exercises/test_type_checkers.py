@@ -10,7 +10,7 @@ from tests.framework.teaching.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.untouched import find_changed_exercises, read_published_digests
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 MESSAGES = """
 from dataclasses import dataclass, field
 

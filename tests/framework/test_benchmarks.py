@@ -53,7 +53,7 @@ def test_the_exchange_over_a_faulty_network_is_measured(network_type, name):
     assert network.run_exchange(network_type, 4, network.NETWORKS[name], messages=40) == 40
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_class_is_graded_and_measured():
     assert grading.grade_class(size=2, parallel_jobs=2) == 2
     assert grading.grade_reference(lecture=1) == 10
@@ -89,7 +89,7 @@ def test_the_cost_of_the_default_checks_is_not_measured_on_a_run_that_fails():
     assert unasked.measure_typical_run(lone_role, turns=1) is None
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_mechanical_mutant_is_graded():
     output = CURRENT.read_output("-m", "benchmarks.mechanical_mutants", "--lecture=7", "--sample=2")
     assert "\ncaught " in output
@@ -101,7 +101,7 @@ def test_entries_into_a_monitor_and_hops_of_a_bare_token_are_measured(participan
     assert monitor.measure_entry_rate(participant, [20, 20]) > 0
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_jump_and_single_steps_in_the_window_are_measured():
     best_seconds = jump.measure_moves([CURRENT], messages=100, turns=1)[CURRENT]
     assert list(best_seconds) == list(jump.MOVES)

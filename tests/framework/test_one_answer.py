@@ -82,7 +82,7 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
         assert "propert" in clause or clause in result.summary
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_submission_has_one_grade(program, course):  # noqa: F811
     result = scripts.grade(42, jobs=1)
     outcomes = {name: str(verdict.outcome) for name, verdict in result.cases.items()}
@@ -157,7 +157,7 @@ def test_a_failed_case_has_one_chain(faulty_line):
     assert numbers(json.loads(command(*replay_in(text), "--json").out)["why"]) == lines
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_pytest_and_a_class_show_the_chain_of_grade(faulty_line, course):  # noqa: F811
     handed_in = shutil.copytree(course / "exercises", course / "class/ada")
     lines = shown(command("grade", "--lecture", 42, "--jobs", 1, "--exercises", handed_in).out)

@@ -344,7 +344,7 @@ def test_a_plain_run_finds_a_deadlock_however_the_other_device_polls(waiting, ru
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Deadlock")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, recording):
     program = (*waiting, "CancelsTimer", "--type", "async", "--max-time", 2000, "--quiet")
     with mock.patch.object(OldRules, "deadlock_check_is_coarse", property(lambda _: True)):
@@ -509,7 +509,7 @@ def test_a_run_that_stops_at_a_goal_is_blamed_for_nothing_that_it_had_no_time_fo
     assert "the recording ends before the run does" in last_line(replayed)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_replay_of_a_counterexample_names_the_delay_that_the_search_has_named(recording):
     words = "explore --lecture 7 --algorithm Bully --type async"
     found = command(*words.split(), *SOLUTIONS, "--record", recording)
@@ -518,7 +518,7 @@ def test_the_replay_of_a_counterexample_names_the_delay_that_the_search_has_name
     assert last_line(command("--replay", recording)).endswith(excuse)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_stress_names_a_fault_that_the_algorithm_need_not_survive():
     words = "stress --lecture 4 --algorithm SuzukiKasami --faults loss --runs 30 --jobs 1"
     answer = command(*words.split())
@@ -596,7 +596,7 @@ def test_a_good_live_run_passes_its_checks_and_has_nothing_to_shrink(recording, 
     assert "nothing to shrink" in last_line(shrunk)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_devices_that_wait_for_the_next_request_of_the_user_are_not_deadlocked(monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("goto 22\nrequest 1 snapshot\nexplore\nquit\n"))
     monkeypatch.setattr(branch_search, "ExploreRequest", partial(ExploreRequest, states=20))
@@ -611,14 +611,14 @@ def test_the_last_message_that_a_limit_allows_is_a_step(waiting, monkeypatch):
     assert "could not be repeated" not in answer.out
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_delay():
     words = "explore --lecture 11 --algorithm ChordNetwork --devices 4 --states 1"
     words += " --set number_of_puts=1 --set patience=6"
     assert "no long delays" in last_line(command(*words.split(), *SOLUTIONS))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_a_draw_that_a_search_cannot_end_is_no_endless_loop_of_the_program(waiting, network):
     answer = command("explore", *waiting, "Samples", "--type", network, "--budget", 2)
@@ -632,7 +632,7 @@ def test_a_search_finds_a_failure_after_many_draws(waiting, algorithm):
     assert "too late" in last_line(command("explore", *waiting, algorithm, "--draws", 1))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_run_with_own_clocks_has_a_limit_once_the_user_has_acted(recording, monkeypatch):
     words = "stress --lecture 5 --algorithm COMulticast --set CONTENTS=2 --devices 4 --seed 3"
     command(*words.split(), *SOLUTIONS, "--topology", "star", "--runs", 3, "--record", recording)
@@ -642,7 +642,7 @@ def test_a_run_with_own_clocks_has_a_limit_once_the_user_has_acted(recording, mo
     assert re.search(r"Simulated time 1,?00\d\.", answer.out)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_replay_fails_although_its_recording_cannot_store_the_checks(recording):
     words = "explore --lecture 17 --algorithm PrimaryBackup --devices 7 --byzantine 1 --states 30"
     assert command(*words.split(), *SOLUTIONS, "--record", recording).status == 1

@@ -138,7 +138,7 @@ def test_a_run_with_counters_can_be_explained(algorithm):
     assert "Turn by turn" in answer.out + answer.err
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_counting_deadlock_of_many_devices_is_proved_and_explained():
     answer = command("--lecture", 16, "--algorithm", "Maekawa", "--devices", 100, "--seed", 1)
     assert (answer.status, "Turn by turn" in answer.out + answer.err) == (1, True)

@@ -28,27 +28,26 @@ WITH_BLOCKS = [
 FOR_STUDENTS = [page for page in WITH_BLOCKS if page in files_for_students(ROOT)]
 FOR_INSTRUCTORS = [page for page in WITH_BLOCKS if page not in FOR_STUDENTS]
 SOLUTION = ROOT / "tests/solutions/exercise1.py"
-slow = pytest.mark.slow
 
 
-@slow
+@pytest.mark.very_slow
 def test_the_readme_shows_the_real_report(instructor):
     instructor.follow("README.md")
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("page", FOR_STUDENTS)
 def test_a_page_for_students_works_in_a_handout(page, student):
     student.follow(page)
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("page", FOR_INSTRUCTORS)
 def test_a_page_for_instructors_works_in_the_project(page, instructor):
     instructor.follow(page)
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "block",
     [block for page in PAGES if "/api/" in page for block in blocks_of(page, "py")],
@@ -80,7 +79,7 @@ def test_an_example_in_a_docstring_runs(block):
     assert emulator.all_terminated, emulator.failures
 
 
-@slow
+@pytest.mark.slow
 def test_a_page_that_shows_other_output_fails(instructor, monkeypatch):
     text = "```python\nprint(1)\n```\n\n```text\n2\n```\n"
     monkeypatch.setattr("tests.manual.pages.text_of", lambda page: text)
@@ -113,7 +112,7 @@ def test_the_commands_for_a_cluster_and_a_website_are_valid(page, need):
         assert capture_parser(name).read(arguments).typed
 
 
-@slow
+@pytest.mark.slow
 def test_a_student_updates_from_a_newer_handout(student, handout):
     shutil.copytree(handout, student.folder.parent / "week5")
     (student.folder / "exercises/exercise1.py").unlink()
@@ -121,7 +120,7 @@ def test_a_student_updates_from_a_newer_handout(student, handout):
     assert (student.folder / "exercises/exercise1.py").exists()
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_download_is_graded_with_the_decisions_of_the_page(instructor):
     with zipfile.ZipFile(instructor.folder / "download.zip", "w") as download:
         download.writestr("Nia Ulm_748_assignsubmission_file/exercise1.py", "")
@@ -140,7 +139,7 @@ def test_a_download_is_graded_with_the_decisions_of_the_page(instructor):
     assert (instructor.folder / "feedback.zip").exists()
 
 
-@slow
+@pytest.mark.very_slow
 def test_three_devices_run_with_keys_and_their_recordings_are_joined(student):
     page = "docs/how-to/real-networks.md"
     with ExitStack() as stack:
@@ -159,7 +158,7 @@ def test_three_devices_run_with_keys_and_their_recordings_are_joined(student):
     assert "2 of 2" in student.type(["python3", "exercise_runner.py", "--replay", "run.jsonl"])
 
 
-@slow
+@pytest.mark.very_slow
 def test_the_autograders_award_the_points_of_a_solution(instructor, tmp_path):
     instructor.follow("docs/how-to/autograders.md")
     repository = Reader(tmp_path / "submission")
@@ -175,14 +174,14 @@ def test_the_autograders_award_the_points_of_a_solution(instructor, tmp_path):
     )
 
 
-@slow
+@pytest.mark.slow
 def test_the_workflow_fails_for_unfinished_work(student):
     (workflow,) = blocks_of("docs/how-to/check-your-work.md", "yaml")
     last_step = yaml.safe_load(workflow.text)["jobs"]["grade"]["steps"][-1]
     assert "not implemented yet" in student.type(last_step["run"].split(), status=1)
 
 
-@slow
+@pytest.mark.slow
 def test_the_launch_configuration_runs_a_program(student):
     (block,) = blocks_of("docs/how-to/debug.md", "json")
     (launch,) = json.loads(block.text)["configurations"]

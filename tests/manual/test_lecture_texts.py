@@ -19,7 +19,7 @@ from tests.framework.teaching.handout.courses import hand_out
 from tests.manual.pages import LECTURE_PAGES, blocks_of, is_part_of, text_of
 from tests.manual.reader import Reader
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 _WRITES = ("--record", "--replay", "--save", "--html", "--to", "export")
 _PING_RING = """
 

@@ -6,7 +6,7 @@ from emulators.execution.runs.run import RunConfig, prepared
 from tests.exercise_runs import run
 from tests.exercises.pasted_solutions import pasted
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 ALL = ("conservation", "consistent_cut", "channel_states")
 FREE = {"BALANCE": 200, "TRANSFERS": 12, "SNAPSHOTS": 4}
 SCRIPT = """StartMaster

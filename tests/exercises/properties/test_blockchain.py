@@ -10,7 +10,7 @@ from exercises.exercise10 import Block, Blockchain
 from lectures.lecture10_blockchain import original
 from tests.framework.execution.properties.histories import asked, device, guilty, verdict
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 class BlockchainMessage(MessageStub):

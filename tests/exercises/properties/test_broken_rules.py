@@ -5,7 +5,7 @@ import pytest
 from emulators.teaching.grading.mutants import load_mutants
 from tests.exercise_runs import run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 BOOKS = {"BOOKS_FOLDER": "tests/lectures/books"}
 
 

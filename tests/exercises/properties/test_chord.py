@@ -19,7 +19,7 @@ from tests.framework.execution.properties.histories import (
     verdict,
 )
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 class PutMessage(MessageStub):

@@ -5,7 +5,7 @@ import pytest
 from exercises.exercise16 import Release, Request, Yes
 from tests.framework.execution.properties.histories import asked, reason
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 CLASSES = {"request": Request, "yes": Yes, "release": Release}
 
 

@@ -7,7 +7,7 @@ from lectures.lecture03_time.time_service import Answer, Request
 from lectures.lecture07_bully.rules import ElectionRules
 from tests.framework.execution.properties.histories import Letter, asked, reason
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 LATER = [("log", 0, "")] * 25
 """Steps in which 2.5 seconds pass."""
 

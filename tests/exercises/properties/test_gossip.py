@@ -7,7 +7,7 @@ from emulators.support.base.cannot_tell import CannotTell, Missing
 from tests.exercise_runs import run
 from tests.framework.execution.properties.histories import asked, device, guilty, reason, verdict
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 EXCHANGE = [("receive", 0, 1, 1), ("receive", 1, 0, 2)]
 

@@ -9,7 +9,7 @@ from emulators.MessageStub import MessageStub
 from emulators.support.base.cannot_tell import Missing
 from tests.framework.execution.properties.histories import Step, asked, device, verdict
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 class ClientJobStartMessage(MessageStub):

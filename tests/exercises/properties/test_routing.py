@@ -9,7 +9,7 @@ from emulators.support.base.cannot_tell import Missing
 from tests.exercise_runs import run
 from tests.framework.execution.properties.histories import asked, device, guilty, reason, verdict
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 LINE = {0: [1], 1: [0, 2], 2: [1]}
 TABLES = {0: {1: (1, 1), 2: (1, 2)}, 1: {0: (0, 1), 2: (2, 1)}, 2: {1: (1, 1), 0: (1, 2)}}
 

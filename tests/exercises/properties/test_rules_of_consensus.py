@@ -7,7 +7,7 @@ from emulators.engine.scenarios.network import Network
 from lectures.lecture06_consensus import original_properties as original
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 HEARD = "received = {message.source: message.value for message in self.medium.receive_all()}"
 READS_BACKWARD = """
 class ReadsBackward(given.PAXOS):

@@ -5,7 +5,7 @@ import pytest
 from emulators.engine.scenarios.network import Network
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 PING = "        self.medium.send(Ping(self.index, SERVER, self.confirmed))\n"
 BACKUP_CRASHES = {"crash": [{"device": 2, "at": "0.1s"}]}
 VOTES_ONCE = ("(message, Prepare)", "(message, Prepare) and not self.has_voted_yes")

@@ -4,7 +4,7 @@ import pytest
 
 from tests.exercise_runs import SOLUTIONS, run
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 RULES = ("own_stamps", "majorities", "write_back")
 LATE = {"level": 2, "OPERATIONS_PER_CLIENT": 6, "SHARE_OF_READS": 0.5}
 SAME_STAMP = ("return (self.counter, self.index)", "return (greatest[0] + 1, 0)")

@@ -5,7 +5,7 @@ import pytest
 from exercises.exercise14 import MonitorRequest, MonitorToken
 from tests.framework.execution.properties.histories import asked, guilty, reason
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def token(kind, sender, to, state=b"", serial=1):

@@ -10,10 +10,10 @@ from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_21
 from tests.exercises.workloads.cases import played
 from tests.framework.stepping_helpers import events
 
-pytestmark = pytest.mark.content
 CASES = [*lectures_0_to_12.CASES, *lectures_13_to_21.CASES]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", BUILTIN_COURSE)
 def test_every_declared_request_has_a_case(number):
     lecture = BUILTIN_COURSE[number]

@@ -12,7 +12,7 @@ from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import played
 from tests.exercises.workloads.lectures_13_to_21 import logged, results
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"
 BANK = (13, "Bank", 5)
 BUFFER = (14, "BoundedBuffer", 3)

@@ -20,7 +20,7 @@ from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import Case, played
 from tests.framework.recordings import as_old_recording
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 ELECTED = "live; request 0 elect; wait"
 REPLACED = f"{ELECTED}; crash 3; request 1 elect; wait"
 SPLIT = f"{ELECTED}; isolate 3; request 0 elect; wait"

@@ -10,7 +10,7 @@ from lectures.lecture20_eventual_consistency.contents import annotate_contents
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.test_lectures_13_to_21 import OTHER_STYLES, SET, play
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 CONFLICT = "live; request 0 add tea; wait; isolate 0; request 0 remove tea; request 1 add tea; wait"
 
 

@@ -12,7 +12,7 @@ from tests.exercises.workloads.lectures_0_to_12 import CASES
 from tests.framework.command_line import ROOT
 from tests.untouched import find_changed_exercises
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 FIRST = {case.lecture: case for case in reversed(CASES)}
 ORIGINALS = ROOT / "tests" / "framework" / "teaching" / "grading" / "originals"
 

@@ -20,9 +20,6 @@ from emulators.search.stress.series import Series
 from emulators.search.stress.series_runner import SeriesRunner
 from tests.exercise_runs import SOLUTIONS
 
-pytestmark = pytest.mark.content
-
-
 # -- readers: each returns the operation that an event of a device asks for, or None
 
 
@@ -174,6 +171,7 @@ def list_faults(client):
 each_program = pytest.mark.parametrize("program", PROGRAMS, ids=lambda program: program.algorithm)
 
 
+@pytest.mark.slow
 def test_programs_cover_every_lecture():
     assert {program.lecture for program in PROGRAMS} | WITHOUT_CHOICE == set(BUILTIN_COURSE)
 
@@ -205,6 +203,7 @@ def test_operations_are_the_same_with_an_adversary(program):
     assert count
 
 
+@pytest.mark.slow
 def test_operations_are_the_same_if_the_user_loses_a_message():
     program = PROGRAMS[-1]
     config = config_of(program).for_stepping()
@@ -213,6 +212,7 @@ def test_operations_are_the_same_if_the_user_loses_a_message():
     assert operations_of(program, replace(config, actions=(loss,))) == expected
 
 
+@pytest.mark.slow
 def test_operations_differ_between_seeds_and_between_clients():
     program = PROGRAMS[-1]
     first, second = (operations_of(program, replace(config_of(program), seed=n)) for n in (1, 2))

@@ -184,7 +184,7 @@ def test_reading_by_position_is_found(code):
     assert read_by_position(code)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_no_lecture_suite_or_example_reads_an_event_by_position():
     sources = [*texts("lectures/**/*.py", "tests/lectures/**/*.py").items(), *shown_code()]
     assert [(str(file), line) for file, code in sources for line in read_by_position(code)] == []

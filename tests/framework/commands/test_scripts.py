@@ -271,7 +271,7 @@ def test_a_patched_constant_of_an_imported_class_is_refused(monkeypatch):
         run(PingPong)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_every_reference_solution_is_taken_as_it_is(capsys):
     pytest.importorskip("cryptography")
     for lecture in BUILTIN_COURSE.values():
@@ -328,7 +328,7 @@ def test_the_row_of_a_bad_run_can_be_run():
     assert (row.tone, run(row.request).failed) == ("bad", True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_run_in_processes_has_the_hint_of_its_failure_or_violation():
     class Broken(Device):
         def run(self):

@@ -12,7 +12,6 @@ import pytest
 from emulators.api import scripts
 from emulators.execution.course.catalog import BUILTIN_COURSE
 from emulators.teaching.classroom.batch.os_isolation import LIMITS_ONLY
-from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
 from emulators.teaching.grading.grades import Status
 from emulators.teaching.grading.mutants import load_mutants
 from emulators.teaching.grading.reports.text_report import format_total
@@ -46,12 +45,15 @@ def read_stored_result():
     return json.loads(Path("grades.results/ida.json").read_bytes())
 
 
-@pytest.mark.parametrize("lecture", list_lectures_with_suites())
-def test_class_agrees_with_home_on_an_untidy_mutant(lecture, tmp_path):
+@pytest.mark.very_slow
+@pytest.mark.parametrize(
+    ("lecture", "untidy"), [(2, with_todos), (9, with_prints), (10, with_helper), (18, with_todos)]
+)
+def test_class_agrees_with_home_on_an_untidy_mutant(lecture, untidy, tmp_path):
+    """test_spelling.py grades the solution of every lecture as a class does."""
     rng = random.Random(lecture)
     mutants = [mutant for mutant in load_mutants(lecture) if mutant.edited_file == "solution"]
     source = (rng.choice(mutants).write(tmp_path / "mutant") / f"exercise{lecture}.py").read_text()
-    untidy = rng.choice([with_todos, with_todos, with_prints, with_helper])
     folder = write_files(tmp_path / "class/ida", untidy(lecture, source))
     at_home = scripts.grade(lecture, exercises=folder, seeds=1)
     grade = grade_in_class(lecture, folder)
@@ -63,6 +65,7 @@ def test_class_agrees_with_home_on_an_untidy_mutant(lecture, tmp_path):
         assert grade.by_case == points
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("untidy", [with_todos, with_prints, with_helper])
 @pytest.mark.parametrize("lecture", [1, 13])
 def test_untidy_solution_earns_all_points_in_both(lecture, untidy, tmp_path):
@@ -75,6 +78,7 @@ def test_untidy_solution_earns_all_points_in_both(lecture, untidy, tmp_path):
 # -- no final grade
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lines", "options"),
     [
@@ -93,12 +97,14 @@ def test_points_that_may_be_higher_at_home_need_a_look(lines, options, tmp_path)
     assert (grade.status, grade.total) == (Status.NEEDS_A_LOOK, None)
 
 
+@pytest.mark.very_slow
 def test_name_that_a_provided_module_has_only_at_home_needs_a_look(tmp_path):
     [(name, program)] = as_submitted(13, read_solution(13)).items()
     files = {name: f"{program}from exercises.server import my_addition\n"}
     assert grade_in_class(13, write_files(tmp_path / "class/ida", files)).total is None
 
 
+@pytest.mark.very_slow
 def test_modules_that_the_course_hands_out_can_be_read(tmp_path):
     template = BUILTIN_COURSE.template_path(13).read_text("utf-8")
     modules = {"exercise13.py": f"{template}import tools\n", "tools.py": "import exercises.more"}
@@ -109,6 +115,7 @@ def test_modules_that_the_course_hands_out_can_be_read(tmp_path):
     assert grade_in_class(13, folder, course=tmp_path / "course").total == 12
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("is_weak", [False, True], ids=["strongest", "weak"])
 @pytest.mark.parametrize(
     ("name", "program"),
@@ -174,6 +181,7 @@ raise SystemExit(result.status)
 SCRIPT = ("-c", RUN_GRADE_RUN)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("arguments", [GRADE, PYTEST, SCRIPT], ids=["grade", "pytest", "script"])
 def test_pass_that_depends_on_an_edited_lecture_does_not_count(handout, arguments):
     append(handout / NODES, "\nNode.my_record = Node.record\n")
@@ -184,6 +192,7 @@ def test_pass_that_depends_on_an_edited_lecture_does_not_count(handout, argument
     assert "my_record" in (handout / NODES).read_text("utf-8")
 
 
+@pytest.mark.very_slow
 def test_replay_of_a_graded_run_ignores_the_edit_too(handout):
     append(handout / NODES, "\nNode.my_record = Node.record\n")
     program = read_solution(13).replace("self.record(snapshot)", "self.my_record(snapshot)")
@@ -194,6 +203,7 @@ def test_replay_of_a_graded_run_ignores_the_edit_too(handout):
     assert (result["ended"], result["departure"]) == ("failed", "")
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("name", [NODES, "lectures/lecture13_bank/__init__.py"])
 def test_broken_lecture_costs_no_points(handout, name):
     append(handout / name, "def broken(:\n")
@@ -201,6 +211,7 @@ def test_broken_lecture_costs_no_points(handout, name):
     assert (done.returncode, json.loads(done.stdout)["points"]) == (0, 12)
 
 
+@pytest.mark.very_slow
 def test_other_line_endings_are_no_edit(handout):
     (handout / NODES).write_bytes((handout / NODES).read_bytes().replace(b"\n", b"\r\n"))
     assert NODES not in run_python(handout, *GRADE).stdout

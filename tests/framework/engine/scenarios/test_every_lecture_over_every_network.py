@@ -65,7 +65,7 @@ def test_a_lecture_stays_sound_in_chaos(case, tmp_path):
     check(case, "chaos", tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("first", range(4))
 def test_everything_stays_sound(first, tmp_path):
     solved = [case for case in cases() if case.folder == "solution"]  # with all that is given

@@ -59,18 +59,21 @@ def stopping_program(folder, sent="SIGSTOP"):
     return [*exercise, "--algorithm", "Stops", "--devices", 2]
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(("system", "sent"), [("linux", "SIGSTOP"), ("macos", "SIGTSTP")])
 def test_a_pause_is_no_endless_loop(tmp_path, system, sent):
     status, _ = run_with_pause("-c", MAIN, system, "run", *stopping_program(tmp_path, sent))
     assert status == 0
 
 
+@pytest.mark.very_slow
 def test_a_pause_leaves_explore_its_budget(tmp_path):
     options = [*stopping_program(tmp_path), "--budget", LIMIT]
     status, _ = run_with_pause("-c", MAIN, "linux", "explore", *options)
     assert status == 0
 
 
+@pytest.mark.very_slow
 def test_a_pause_leaves_stress_its_budget(tmp_path):
     options = [*stopping_program(tmp_path), "--budget", LIMIT, "--runs", 3, "--jobs", 1, "--json"]
     _, output = run_with_pause("-c", MAIN, "linux", "stress", *options)
@@ -88,11 +91,13 @@ print(repr(supervise(worker, b"", ProcessLimits(wall={LIMIT - 1}), None).exceede
 """
 
 
+@pytest.mark.very_slow
 def test_a_pause_of_the_grader_leaves_a_submission_its_time():
     worker = f"echo; sleep 0.2; kill -STOP $PPID; sleep {LIMIT + 0.6}"
     assert run_with_pause("-c", SUPERVISE, worker) == (0, "''\n")
 
 
+@pytest.mark.very_slow
 def test_a_submission_that_stops_itself_runs_out_of_time():
     assert process("-c", SUPERVISE, "echo; kill -STOP $$").stdout == "'wall'\n"
 

@@ -184,7 +184,7 @@ SOLUTIONS = "--exercises tests/solutions --lecture 6 --algorithm"
         (["--check", "none"], 0, "Not checked: all_secrets_known, no_secret_invented and term"),
     ],
 )
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.usefixtures("counted_time")
 def test_a_search_without_an_end_asks_a_run(tmp_path, checks, status: int, words: str) -> None:
     answers = "self.medium.send(GossipMessage(self.index, message.source, {self.index}))"

@@ -38,7 +38,7 @@ def run_deep(folder, expression, command="run"):
     return process("exercise_runner.py", command, *program)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("command", ["run", "explore", "stress"])
 def test_endless_recursion_names_its_line(tmp_path, command):
     result = run_deep(tmp_path, "self.hops(-1)", command)
@@ -53,7 +53,7 @@ def test_recursive_property_does_not_crash_python(tmp_path):
     assert "line 14, in size" in result.stdout + result.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_recursive_property_does_not_crash_pytest(tmp_path):
     entry(in_run=RECURSIVE_PROPERTY).write(tmp_path)
     options = ("--lecture=1", f"--exercises={tmp_path}", "--grading-seeds=1", "-x")
@@ -61,7 +61,7 @@ def test_recursive_property_does_not_crash_pytest(tmp_path):
     assert (result.returncode, "RecursionError" in result.stdout) == (1, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_recursive_property_does_not_crash_a_worker():
     record = judged(entry(in_run=RECURSIVE_PROPERTY))
     assert not record.problem

@@ -109,7 +109,7 @@ def test_a_typo_stops_a_handout(declare, tmp_path_factory):
     assert "did you mean Echo?" in answer.err
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("lecture", BUILTIN_COURSE)
 def test_a_copy_of_a_built_in_declaration_is_accepted(lecture, monkeypatch):
     monkeypatch.setattr(Course, "is_user_defined", lambda course, number: True)

@@ -77,7 +77,7 @@ def test_the_list_is_that_of_the_published_templates(tmp_path):
     assert not untouched.update_template_manifest(tmp_path), "run python3 -m tests.untouched"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_handout_knows_what_it_has_given(tmp_path):
     assert command("handout", tmp_path / "out", "--lectures", 6, "--quiet").status == 0
     file = tmp_path / "out" / "exercises" / "exercise6.py"
@@ -87,7 +87,7 @@ def test_a_handout_knows_what_it_has_given(tmp_path):
     assert "in run\n      self.b_multicast(5)\n  in provided code" in done.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_work_in_the_place_of_the_template_gets_the_points_that_it_gets_elsewhere(tmp_path):
     assert command("handout", tmp_path, "--lectures", 1, "--quiet").status == 0
     solution = pasted("exercise1")

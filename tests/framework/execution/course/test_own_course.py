@@ -281,7 +281,7 @@ def test_a_suite_gets_the_helpers_of_its_own_course_as_they_are_now(course):
     assert load_cases(1)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_helper_package_works_for_a_class_and_under_pytest(course, tmp_path):
     add_helper_package(course, (2, 3))
     solution = (course / "tests/solutions/exercise42.py").read_text("utf-8")
@@ -305,7 +305,7 @@ def test_suites_can_share_a_file_beside_them(course):
     assert "3 of 3" in in_course("grade", "--lecture", 42, *SOLVED, "--seeds", 1, course=course).out
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_link_to_notes_that_stay_behind_gets_a_warning(course):
     (course / "docs" / "notes.md").write_text("The answer is 99.")
     change(course / "docs" / "lectures" / "42.md", "## Tasks", "[Notes](../notes.md)")
@@ -314,7 +314,7 @@ def test_a_link_to_notes_that_stay_behind_gets_a_warning(course):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_class_is_graded(course, tmp_path):
     done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION, wrong=WRONG))
     assert (done.status, rows["right"]["points"], rows["wrong"]["points"]) == (0, "3", "0")
@@ -346,7 +346,7 @@ def test_a_submission_that_changes_a_declared_property_gets_nothing(course, tmp_
     assert "LargestKnown.end" in rows["cheat"]["note"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_kept_results_are_graded_again_when_the_declaration_changes(course, tmp_path):
     handed_in = hand_in(tmp_path / "handed-in", right=SOLUTION)
     assert grades(course, handed_in)[1]["right"]["points"] == "3"
@@ -354,7 +354,7 @@ def test_kept_results_are_graded_again_when_the_declaration_changes(course, tmp_
     assert grades(course, handed_in)[1]["right"]["points"] == "0"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_suite_beside_the_work_does_not_replace_ours_for_a_platform(tmp_path):
     in_course("new", "--lecture", 7, "Easier", course=tmp_path)
     shutil.copy(tmp_path / "tests" / "solutions" / "exercise7.py", tmp_path / "exercises")
@@ -363,7 +363,7 @@ def test_a_suite_beside_the_work_does_not_replace_ours_for_a_platform(tmp_path):
     assert json.loads((tmp_path / "results.json").read_text("utf-8"))["score"] == 0
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_pytest_grades_by_its_suites():
     suites = str(COURSE / "tests" / "lectures")
     done = process("-m", "pytest", suites, f"--exercises={SOLVED[1]}", "-p", "no:cacheprovider")
@@ -406,7 +406,7 @@ def test_a_mistake_is_told_with_its_line(file, old, new, words, course):
     assert "Traceback" not in told
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_mistake_in_a_suite_gives_nobody_a_grade(course, tmp_path):
     line = change(course / SUITE, "len(run.devices) - 2", "len(run.nodes) - 2")
     done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION))
@@ -447,7 +447,7 @@ def test_a_mistake_in_the_settings_is_one_line(text, words, course):
     assert words in refusal("--course", course, "--list")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("has_conftest", [True, False])
 def test_the_entry_point_lets_pytest_run_a_suite_once(has_conftest, course):
     if not has_conftest:
@@ -459,7 +459,7 @@ def test_the_entry_point_lets_pytest_run_a_suite_once(has_conftest, course):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_pytest_tells_a_mistake_in_a_suite_in_one_line(course):
     line = change(course / SUITE, "points=2", "point=2")
     done = process("-m", "pytest", str(course / SUITE))

@@ -34,7 +34,6 @@ KEPT = [
 ]
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=30)
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize(("lecture", "algorithm", "devices"), KEPT)

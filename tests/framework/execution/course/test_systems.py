@@ -111,7 +111,7 @@ def test_a_search_finds_no_deadlock_in_a_server_that_waits():
     assert "Searched everything" in out
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_run_in_processes_and_its_replay_end_when_only_the_server_is_left(tmp_path):
     file = tmp_path / "run.jsonl"
     check = ("--check", "termination", "--quiet")

@@ -57,7 +57,7 @@ def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
     assert list(map(os.path.basename, changed_paths(uses))) == ["missing.txt", "parts", "read.txt"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, monkeypatch):
     monkeypatch.chdir(course := own_course(tmp_path / "course"))
     body = (
@@ -79,7 +79,7 @@ def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, mo
     assert write_times[0] == write_times[1] != write_times[2]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_handout_is_refused_if_students_lack_what_a_visible_case_reads(tmp_path):
     course = own_course(tmp_path / "course")
     write(course, {"data/open.txt": "", "data/hidden.txt": ""})
@@ -95,7 +95,7 @@ def test_a_handout_is_refused_if_students_lack_what_a_visible_case_reads(tmp_pat
     assert hand_out(tmp_path / "out", "--course", course, "--lectures", 42) == ""
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_handout_with_an_edited_template_misses_no_file(tmp_path):
     template = (ROOT / "exercises/exercise19.py").read_text("utf-8")
     append(tmp_path / "course/course.toml", "lectures = [19]\n")
@@ -136,7 +136,7 @@ def test_a_file_that_a_worker_has_in_another_version_is_sent(program):
         assert places.to_local(file).read_text() == "1"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_workers_without_any_of_its_files_give_the_same_answers(program, tmp_path, monkeypatch):
     from distributed import LocalCluster

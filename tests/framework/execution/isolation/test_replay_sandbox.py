@@ -206,7 +206,7 @@ def test_sandbox_is_refused_where_it_would_not_hold():
     assert "--sandbox" in refusal("--replay", "run.jsonl", "--sandbox")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_unmarked_recording_among_the_results_of_a_class_gets_the_sandbox(tmp_path):
     entry(at_load=EMPTIES, in_run="1 / 0").write(tmp_path / "class" / "ben")
     command("grade", "--lecture=1", "--seeds=1", "--submissions=../class", "--gradebook=book.csv")
@@ -224,7 +224,7 @@ def test_unmarked_recording_among_the_results_of_a_class_gets_the_sandbox(tmp_pa
     assert "ZeroDivisionError" in answer.err
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "call",
     [

@@ -66,7 +66,7 @@ def everybody(file, indices, *options, parts=None):
         ]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_recording(
     tmp_path, keys
 ):
@@ -92,7 +92,7 @@ def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_rec
         assert says in refusal("join", *arguments)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_joined_recording_has_the_crashes_and_restarts_of_its_parts(tmp_path):
     parts = [tmp_path / f"part-{index}" for index in range(2)]
     crashes = ("--crash", "0@0:0.1s", "--crash", "1@0:0.1s")
@@ -124,7 +124,7 @@ def test_a_number_that_no_part_can_hold_is_refused_before_the_run(tmp_path, opti
     assert "64 bits" in refusal(*DEMO, *here, option, 2**64)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_part_can_be_recorded_again_under_the_same_name(tmp_path):
     file = hosts_file(tmp_path)
     for _ in range(2):
@@ -133,7 +133,7 @@ def test_a_part_can_be_recorded_again_under_the_same_name(tmp_path):
         assert (status, err) == (0, "")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_device_that_waits_in_vain_for_the_others_gets_a_verdict(tmp_path):
     with everybody(hosts_file(tmp_path), [0], *PING[:4], "--max-time", "0.5") as [run]:
         _, out, err = run.rest()
@@ -152,7 +152,7 @@ def test_parts_that_do_not_fit_together_give_no_recording(tmp_path, keys, monkey
     assert not (tmp_path / "run.jsonl").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_machine_with_other_keys_or_another_version_of_the_exercise_is_named(tmp_path, keys):
     file, wrong = keys
     (tmp_path / "demo.py").write_text((TALKERS / "demo.py").read_text() + "\n# changed\n")
@@ -164,7 +164,7 @@ def test_a_machine_with_other_keys_or_another_version_of_the_exercise_is_named(t
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGKILL")
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_device_that_is_killed_and_started_again_is_missing_in_between(tmp_path):
     file = hosts_file(tmp_path)
     with everybody(file, [0, 1], *TALK, "--max-time", "60") as (survivor, two):

@@ -15,7 +15,6 @@ from tests.framework.command_line import FAILURES, command, refusal, write_exerc
 from tests.framework.engine.simulation.test_student_failures import line_of
 from tests.framework.execution.processes.process_runs import TALKERS, real, started
 
-slow = pytest.mark.slow
 posix = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such signals")
 DEMO = ("--lecture", 0, "--algorithm", "PingPong", "--type", "process")
 TALK = ("--lecture", "0", "--algorithm", "Talker", "--type", "process", "--quiet")
@@ -23,7 +22,7 @@ TALK = ("--lecture", "0", "--algorithm", "Talker", "--type", "process", "--quiet
 # -- programs for the simulator, as they are
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_every_device_draws_for_itself_the_same_again_sleeps_and_pickles():
     first, again = (json.loads(real("Ordinary", "--json").out)["results"] for _ in range(2))
     assert first == again
@@ -78,12 +77,14 @@ slow: Silent -> 0
 """
 """Runs with their exit status, and what they say exactly once; `{…}` is the line of a statement."""
 ROWS = [
-    pytest.param(row.removeprefix("slow: "), marks=slow if row.startswith("slow") else ())
+    pytest.param(
+        row.removeprefix("slow: "), marks=pytest.mark.slow if row.startswith("slow") else ()
+    )
     for row in re.split(r"\n(?! )", RUNS.strip())
 ]
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("row", ROWS)
 def test_the_others_go_on_and_it_is_said_once_what_has_happened(row, tmp_path, monkeypatch):
     line, *says = row.splitlines()
@@ -188,7 +189,7 @@ def test_an_order_to_a_process_that_has_just_died_does_not_end_the_run(monkeypat
     assert done.out.splitlines()[-1].startswith("Not finished: stopped after 0.5 seconds")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_crash_that_keeps_no_storage_begins_from_nothing(tmp_path):
     crash = "[[crash]]\ndevice = 'last'\nat = '0.5s'\nrecovery = '0.1s'\nstorage = 'none'"
     (tmp_path / "net.toml").write_text(crash)
@@ -209,7 +210,7 @@ def test_a_process_that_was_held_and_answers_everything_at_once_is_not_taken_for
 
 
 @posix
-@slow
+@pytest.mark.very_slow
 def test_a_device_that_is_held_does_not_hold_the_others():
     with started(*TALK, "--max-time", "5") as run:
         os.kill(run.pids(3)[1], signal.SIGSTOP)
@@ -221,7 +222,7 @@ def test_a_device_that_is_held_does_not_hold_the_others():
 
 
 @posix
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("kind", ["process", "zeromq"])
 def test_a_pause_of_all_processes_is_nobodys_fault(kind):
     options = ("--algorithm", "Impatient", "--devices", "2", "--type", kind, "--max-time", "4")
@@ -239,7 +240,7 @@ def test_a_pause_of_all_processes_is_nobodys_fault(kind):
 
 
 @posix
-@slow
+@pytest.mark.very_slow
 def test_a_device_that_alone_is_held_finds_that_time_has_passed():
     with started(*TALK[:3], "Watcher", *TALK[4:], "--devices", "2", "--max-time", "20") as run:
         held = run.pids(2)[1]
@@ -278,7 +279,7 @@ def test_real_processes_take_a_number_beyond_64_bits(option):
     assert command(*DEMO, option, 2**64).status == 0
 
 
-@slow
+@pytest.mark.slow
 def test_a_todo_in_print_result_is_reported(tmp_path):
     options = write_exercise(
         tmp_path,

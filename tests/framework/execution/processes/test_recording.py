@@ -57,6 +57,7 @@ def recorded(tmp_path_factory):
 ENDLESS = ("RicartAgrawala", "ISISMulticast")
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("kind", "lecture", "algorithm", "devices", "says"),
     [
@@ -88,6 +89,7 @@ def test_a_lecture_runs_in_real_processes_and_again_in_the_simulator(
 FAULTS = ("--latency", "0.01:0.2", "--duplicate", "0.5", "--loss", "0.3", "--crash", "1@0.2s:0.2s")
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("options", [FAULTS, (*FAULTS, "--fifo")])
 def test_faults_happen_again_at_the_same_events(file, options):
     done = real("Talker", "--max-time", 1, "--record", file, *options)
@@ -97,6 +99,7 @@ def test_faults_happen_again_at_the_same_events(file, options):
     assert {"lose", "duplicate", "crash"} <= {line.e for line in lines(file)}
 
 
+@pytest.mark.very_slow
 def test_a_drawn_topology_is_the_same_in_each_process_and_in_the_simulator(file):
     options = ("--devices", 4, "--topology", "random:0.2", "--record", file)
     done = results(real("Repeater", *options))
@@ -126,6 +129,7 @@ def test_a_failure_happens_again_at_the_same_event(file, algorithm):
 TALK = ("--lecture", "0", "--type", "process", "--quiet", "--algorithm")
 
 
+@pytest.mark.very_slow
 def test_a_device_comes_back_with_its_stable_storage_and_ctrl_c_gives_results_so_far(file):
     crash = ("--devices", "2", "--crash", "1@0.5s:0.1s")
     with started(*TALK, "Counter", *crash, "--record", str(file)) as run:
@@ -143,6 +147,7 @@ def test_a_device_comes_back_with_its_stable_storage_and_ctrl_c_gives_results_so
     assert lines(file)[-1].s[0] == "interrupted"
 
 
+@pytest.mark.very_slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no SIGKILL")
 def test_of_a_process_that_was_killed_everything_is_known_that_others_could_see(file):
     with started(*TALK, "Talker", "--max-time", "2", "--record", str(file)) as run:
@@ -179,6 +184,7 @@ def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(
     assert len(lines(file)) > 2
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("algorithm", "folder", "lecture", "checks", "status", "says"),
     [
@@ -401,6 +407,7 @@ def test_a_restarted_device_recognizes_a_message_that_was_sent_before_its_restar
     stepper.close()
 
 
+@pytest.mark.very_slow
 def test_stress_says_that_it_cannot_shrink_a_real_run(tmp_path, file):
     program = write_exercise(tmp_path, RECOGNIZES)
     command(*program, "--algorithm", "Recognizes", "--type", "process", "--record", file)

@@ -140,12 +140,14 @@ def test_a_deadlock_is_found_without_any_check_and_names_the_line_that_waits(fol
     assert "self.answer = self.medium.wait_for_message()" in answer.err
 
 
+@pytest.mark.very_slow
 def test_devices_that_poll_forever_are_deadlocked_as_in_the_simulator(folder, monkeypatch):
     for module in (deadlock, replay_in_simulator):
         monkeypatch.setattr(module, "QUIET_PERIOD", 100_000)
     assert agreed(folder, "Polls", "--max-time", 2)["verdict"]["text"].startswith("Deadlock")
 
 
+@pytest.mark.very_slow
 def test_the_time_of_a_real_deadlock_is_not_called_virtual(folder):
     (failure,) = run_in_processes(folder, "Polls").failures
     assert re.fullmatch(r"at [\d.]+ seconds", failure.when)

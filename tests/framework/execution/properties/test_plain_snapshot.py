@@ -55,7 +55,7 @@ def changeable(value):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @settings(max_examples=25, deadline=None, derandomize=True)
 @given(VALUES, st.integers(0, 20))
 def test_a_change_at_any_depth_is_noticed_and_leaves_earlier_snapshots_alone(value, place):

@@ -313,7 +313,7 @@ def test_a_change_of_a_mark_is_the_headline_although_its_message_is_lost():
     assert "starts an election" in next_change(config, walked)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_step_after_a_commit_is_no_change_and_the_search_for_one_ends():
     config, walked = after(replace(RAFT, devices=4), "live", "timeout 1", 12, "request 1 submit")
     told = [next_change(config, walked) for _ in range(5)]

@@ -75,7 +75,7 @@ def test_what_an_appearance_prints_is_not_shown(tmp_path):
     assert "LOOK" not in run(tmp_path, 'print("look".upper())')
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_guarantee_that_is_broken_beside_a_rule_has_names(tmp_path, monkeypatch):
     solution = (ROOT / "tests/solutions/exercise19.py").read_text("utf-8")
     forgetful = re.sub(r"stable = \(.*\)", "stable = ()", solution)

@@ -48,7 +48,7 @@ def test_the_rerun_command_goes_as_far_as_the_graded_run(sent, has_limit):
     assert ("--max-messages 1000000" in format_rerun_command(run)) == has_limit
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_flood_at_the_limit_of_a_plain_run_is_called_a_flood(tmp_path):
     mutant = next(mutant for mutant in load_mutants(12) if mutant.name == "floods_for_ever")
     program = ("--exercises", mutant.write(tmp_path), "--quiet")

@@ -152,7 +152,7 @@ def test_no_property_holds_of_a_run_in_which_a_device_fails(program):
     assert row["properties"][0]["held"] == 10 - row["failed"] < 10
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=3, rest="very_slow")
 @pytest.mark.parametrize("seeds", [3, 12, 31, 45, 200])
 def test_the_interval_is_that_of_student(seeds, program):
     (row,) = tree(*program("Noisy"), "--devices", 2, "--seeds", seeds)["rows"]

@@ -18,7 +18,7 @@ from tests.framework.command_line import process
 from tests.framework.search.experiments.programs import PING, sweep
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_figure_is_written_in_each_kind_and_keeps_text_as_text(program, tmp_path):
     files = [tmp_path / "new" / f"figure.{kind}" for kind in ("svg", "PNG", "pdf")]
     words = ("--devices", "3,4", "--set", r"TEXT='$\\x$ <b>','_二'", "--measures", "messages")
@@ -75,7 +75,7 @@ def of_a_cell(monkeypatch):
     return Greeter
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_notebook_gets_figure_law_and_data_frame(of_a_cell):
     found = measure(of_a_cell, devices=range(2, 9), seeds=2, measures=["messages"])
     assert [law.growth for law in found.laws] == ["quadratic"]
@@ -160,7 +160,7 @@ def test_a_label_shows_where_its_value_differs():
     assert shorten_labels(names, 16) == ["…n/week1/anna/s…", "…n/week1/ben/so…"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_figure_does_not_depend_on_the_users_backend_and_style(tmp_path, monkeypatch):
     words = (*PING, "--devices", "2,3", "--seeds", 1, "--quiet", "--plot")
     sweep(*words, tmp_path / "usual.svg")

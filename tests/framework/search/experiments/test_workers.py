@@ -24,7 +24,7 @@ def test_any_number_of_workers_gives_the_same_numbers(program):
     assert serial == three
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_gives_the_same_numbers_and_needs_no_files(program, tmp_path, monkeypatch):
     from distributed import LocalCluster
@@ -91,7 +91,7 @@ def test_an_interrupted_sweep_gives_its_finished_rows(interrupted, tmp_path):
 
 
 @with_signals
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_same_command_goes_on_even_after_a_kill(interrupted, tmp_path):
     whole, _ = interrupted()
     interrupted("SIGKILL")
@@ -112,7 +112,7 @@ def test_an_edited_file_of_the_program_is_measured_anew(name, interrupted, tmp_p
 
 
 @with_signals
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_again_measures_anew(interrupted):
     interrupted("SIGTERM")
     assert interrupted("", "--again")[1] == 8

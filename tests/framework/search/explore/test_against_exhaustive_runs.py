@@ -41,6 +41,7 @@ def test_who_takes_messages_of_chosen_senders_gets_only_these(tmp_path):
     compared(tmp_path, planned(plans), 2)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("faults", [faults for faults, _ in SMALL], ids=str)
 def test_larger_programs_come_out_the_same_reduced_and_not(faults, tmp_path):
     equal = 0
@@ -155,6 +156,7 @@ def test_threads_end_with_a_restart(tmp_path):
     compared(tmp_path, planned([["thread"], []], WEAVER), 2, Faults(restarts=1), victims=(0,))
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("seeds", [(1, 7, 11, 15, 23, 25, 85, 93), (4, 6, 12, 16, 18, 22, 44, 108)])
 def test_threads_and_timers_come_out_as_in_every_single_run(seeds, tmp_path):
     steps = (*STEPS, "thread", "thread", "timer", "timer", "join", "locked")

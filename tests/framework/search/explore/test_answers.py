@@ -407,7 +407,7 @@ def test_every_strategy_finds_the_same_deadlock_again(kind, strategy, tmp_path):
         ("COUNTING_WORKER", "UNKNOWN", "could not follow a loop"),
     ],
 )
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_loop_that_counts_far_is_not_taken_for_endless(line, verdict, words, tmp_path):
     answer = searched(f"{line} --strategy bfs --budget 1000", tmp_path)
     assert (answer["verdict"], words in told(answer)) == (getattr(verdicts, verdict), True)

@@ -35,7 +35,7 @@ def test_what_is_right_holds_in_every_schedule(algorithm, devices, asked):
     assert (answer.verdict, answer.because) == (HOLDS, [])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("algorithm", "devices", "lecture", "write", "asked"),
     [
@@ -53,7 +53,7 @@ def test_what_is_right_and_large_holds(tmp_path, algorithm, devices, lecture, wr
     assert answer.verdict == HOLDS
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_requests_out_of_order_are_found_where_grants_carry_no_number(tmp_path):
     sent = "StampedMessage(self.index, destination, Type.GRANT, self._time)"
     folder = template(tmp_path, 4, (sent, sent.replace("self._time", "0")))
@@ -62,7 +62,7 @@ def test_requests_out_of_order_are_found_where_grants_carry_no_number(tmp_path):
     assert answer.counterexample.violation.property == "entry_order"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(("fifo", "verdict"), [(True, HOLDS), (False, VIOLATED)])
 def test_a_snapshot_of_three_nodes_needs_fifo_channels(tmp_path, fifo, verdict):
     folder = extended(tmp_path, 13, "three_nodes.py", home=SOLUTIONS)
@@ -70,7 +70,7 @@ def test_a_snapshot_of_three_nodes_needs_fifo_channels(tmp_path, fifo, verdict):
     assert ask("Handing", 3, 13, folder, {"FIFO": fifo}, **asked).verdict == verdict
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_four_devices_of_which_one_lies_are_too_few_for_a_king():
     asked = {"kind": "sync", "byzantine": (3,), "checks": ("agreement", "byzantine_integrity")}
     violation = ask("King", 4, 6, SOLUTIONS, TWO_VALUES, **asked).counterexample.violation

@@ -8,7 +8,7 @@ from emulators.teaching.grading.mutants import SOLUTIONS
 from tests.framework.command_line import command
 from tests.framework.search.explore.programs import edited
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.very_slow
 
 BULLY = ("explore", "--lecture", 7, "--algorithm", "Bully", "--set", "PATIENCE=17", "--exercises")
 TOO_SLOW = "the checks of this exercise assume no long delays"

@@ -33,7 +33,7 @@ def test_one_state_stands_for_all_that_are_the_same(receives, answers, fifo, tmp
     assert fewer.states < 0.6 * every.states
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_acceptors_of_paxos_may_change_places(tmp_path):
     asked = {"checks": ("agreement",), "strategy": "bfs"}
     plain, fewer = (

@@ -109,7 +109,7 @@ def test_a_small_program_shows_the_same_histories(name, faults, seed, tmp_path):
     compared(tmp_path, program(seed, 2, 3), [name], faults=faults)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "faults", [NONE, Faults(losses=1), Faults(duplicates=1), Faults(crashes=1)], ids=str
 )
@@ -118,13 +118,13 @@ def test_many_programs_show_the_same_histories(faults, tmp_path):
     assert sum(is_compared(tmp_path, source, faults=faults) for source in sources) >= 4
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_so_they_do_in_rounds(tmp_path):
     sources = [program(seed, 3, 4) for seed in range(40)]
     assert sum(is_compared(tmp_path, source, devices=3, kind="sync") for source in sources) >= 20
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_so_they_do_with_threads_and_timers(tmp_path):
     dice = random.Random(1)
     steps = (*STEPS, *("thread", "timer", "join", "locked") * 3)
@@ -141,7 +141,7 @@ SERVER = """
 """
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("kind", ["sync", "async"])
 def test_a_search_knows_every_quiet_of_devices_that_poll_with_a_clock(kind, tmp_path):
     file = tmp_path / "chronicles.py"

@@ -217,13 +217,13 @@ def test_a_classic_mistake_of_raft_is_found(name, tmp_path):
     ).found
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_figure_8_is_made_as_short_as_in_the_paper(tmp_path):
     find = stress(build_raft_models(tmp_path, **MISTAKES["classic"]["figure 8"]), runs=150).find
     assert find.run.size.messages <= 25
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_right_raft_is_not_broken_also_by_walks_that_go_on_from_others(tmp_path):
     models = build_raft_models(tmp_path)
     assert SeriesRunner(models).run_series(Series(models, 0, 192, 80)).failure is None

@@ -208,7 +208,7 @@ def places(value, path=()):
 ODD = [None, -1, 0, 7, 10**30, 0.5, 1e300, "", "x", True, [], [[]], [1, 2], {}, {"x": 1}]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @settings(max_examples=1500)
 @given(st.data())
 def test_no_changed_value_in_a_recording_is_a_fault_of_ours(recordings, tmp_path_factory, data):
@@ -226,7 +226,7 @@ def test_no_changed_value_in_a_recording_is_a_fault_of_ours(recordings, tmp_path
 # -- the budget of a search
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "more", ["", "--fifo", "--loss 0.1", "--type sync", "--strategy dfs", "--strategy pct"]
 )

@@ -179,7 +179,7 @@ def test_pip_finds_a_file_relative_to_the_current_folder(project):
     assert project.start(mode="reads campus.pem")[0] == 0
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("import_path", ["", "."])
 def test_files_in_the_current_folder_shadow_nothing_for_pip(tmp_path, monkeypatch, import_path):
     for name in ("pip.py", "random.py", "runpy.py"):
@@ -216,7 +216,7 @@ def test_advice_for_a_venv_names_its_pip_only_if_it_has_one(tmp_path, monkeypatc
     assert advice == format_command_line([python, "-m", "pip", "install", "sympy"])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_folder_of_wheels_without_pip_gives_a_venv_with_pip(project, monkeypatch):
     pytest.importorskip("ensurepip")
     (project.root / "wheels").mkdir()

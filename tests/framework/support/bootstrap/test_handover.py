@@ -129,6 +129,7 @@ def clone(tmp_path):
     return Clone(tmp_path)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("minor", [6, 9, 10, 13])
 def test_handover_keeps_arguments_input_and_status(clone, minor):
     python = get_python((3, minor))

@@ -62,7 +62,7 @@ def test_idle_gets_no_color_codes_from_a_script(tmp_path):
     assert "\x1b" not in shown
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("host", "lecture"),
     [
@@ -86,7 +86,7 @@ def test_notebook_runs_an_exercise_file_each_time(tmp_path):
         assert "pongs" in run_cell("%run exercise_runner.py --lecture 0 --algorithm PingPong")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_notebook_plays_results_and_emulators_built_by_hand(tmp_path):
     mute = "class Gossip(Template):\n    def run(self): self.medium.receive_all()"
     with open_notebook(tmp_path) as run_cell:

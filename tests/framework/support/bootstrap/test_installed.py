@@ -81,6 +81,7 @@ exercise-runner grade --lecture 1 --seeds 1 --no-require-all -> 0 of 11 points
 """What works in every folder of a student, with words that it prints."""
 
 
+@pytest.mark.very_slow
 def test_only_the_framework_is_installed_and_every_command_works(student):
     names = {path.name for path in student.site.iterdir()}
     assert "emulators" in names
@@ -91,6 +92,7 @@ def test_only_the_framework_is_installed_and_every_command_works(student):
         assert printed in student.run(*typed.split(), at="exercises"), typed
 
 
+@pytest.mark.very_slow
 def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_that_works(student):
     course = student.folder.parent / "class"
     (course / "all" / "ada").mkdir(parents=True)
@@ -106,6 +108,7 @@ def test_a_class_is_graded_without_exercises_and_a_failed_case_names_a_command_t
     assert "Results" in student.run("exercise-runner", *typed, status=1)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("checker", CHECKERS)
 def test_a_type_checker_finds_the_given_code_from_a_folder_from_new(student, checker):
     python = shutil.which("python", path=student.bin)
@@ -121,6 +124,7 @@ def test_the_package_has_no_answers_but_the_finished_bank(student):
     assert list(filter(answers.search, names)) == ["lectures/lecture13_bank/finished/exercise13.py"]
 
 
+@pytest.mark.very_slow
 def test_the_package_writes_the_same_handout_as_a_checkout(student, tmp_path):
     (tmp_path / "empty").mkdir()
     student.run("exercise-runner", "handout", tmp_path / "installed", at=tmp_path / "empty")
@@ -129,6 +133,7 @@ def test_the_package_writes_the_same_handout_as_a_checkout(student, tmp_path):
     assert {name for name, _ in installed.items() ^ checkout.items()} <= {".given.json"}
 
 
+@pytest.mark.very_slow
 def test_the_package_hands_out_an_outside_course(student, tmp_path):
     course = own_course(tmp_path / "course", hidden=True)
     student.run("exercise-runner", "handout", "../students", at=course)
@@ -137,6 +142,7 @@ def test_the_package_hands_out_an_outside_course(student, tmp_path):
     assert "4 points is hidden" in report
 
 
+@pytest.mark.very_slow
 def test_pytest_grades_in_a_folder_from_new(student):
     pytest_ = ("python", "-m", "pytest", "--grading-seeds", 1)
     undone = student.run(*pytest_, "--lecture", 2, status=1)
@@ -145,6 +151,7 @@ def test_pytest_grades_in_a_folder_from_new(student):
     assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 21
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("folder", [".", "exercises"])
 def test_pytest_accepts_the_name_that_it_prints_for_a_case(student, folder):
     collect = ("python", "-m", "pytest", "--collect-only", "-q")

@@ -31,7 +31,7 @@ def checkout(tmp_path_factory):
 
 
 @pytest.mark.parametrize("network", ["async", "process"])
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_file_in_the_projects_folder_does_not_hide_pythons_own(checkout, network):
     typed = [sys.executable, "exercise_runner.py", *PING, "--type", network]
     done = subprocess.run(typed, cwd=checkout, capture_output=True, text=True, check=False)
@@ -78,7 +78,7 @@ class Sender(Device):
 """
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])
 def test_a_helper_may_have_the_name_of_any_module_of_python(tmp_path, network):
     names = sorted(sys.stdlib_module_names - {"__future__"})

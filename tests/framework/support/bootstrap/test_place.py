@@ -64,7 +64,7 @@ def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installe
     assert "demo.py: no device class" in typed("--list", at="exercises/drafts")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_text_links_to_a_copy_of_provided_code_but_in_a_handout_to_the_module(installed):
     home, typed = installed
     typed("new")

@@ -83,7 +83,7 @@ def until_go(folder):
 
 
 @each_start
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
     def result(*options):
         done = process(*grade(tmp_path, forks, first="time.sleep(0.2)"), *options)
@@ -97,7 +97,7 @@ def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
     assert together == result("--jobs", "1")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @each_start
 def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
     done = process(*grade(tmp_path, forks, first="os._exit(3)"))
@@ -106,7 +106,7 @@ def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
 
 
 @on_linux
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
     lines = ("while True:", " try:", "  for _ in iter(int, 1): pass", " except BaseException: pass")
     loop = "\n        ".join(lines)
@@ -125,7 +125,7 @@ def test_a_suite_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, fo
     assert set(log.read_text().split()) == {done.stdout.split()[0]}
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @on_linux
 def test_a_program_that_writes_a_file_stays_in_its_worker(tmp_path):
     write_and_die = "open('log', 'w').close(); import signal; signal.raise_signal(signal.SIGKILL)"
@@ -140,7 +140,7 @@ def test_what_a_suite_prints_is_shown_once(tmp_path):
 
 
 @on_linux
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tmp_path):
     with in_terminal(*grade(tmp_path, first=until_go(tmp_path))[1:], "--show-all") as terminal:
         terminal.until(r"4 of 5 cases, first \(")
@@ -150,7 +150,7 @@ def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tm
 
 
 @on_linux
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
     arguments = grade(tmp_path, last=until_go(tmp_path))[1:]
     with in_terminal(*arguments, "--gradescope", str(tmp_path / "results.json")) as terminal:
@@ -180,7 +180,7 @@ def at_work(folder):
 
 
 @on_linux
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
     with at_work(tmp_path) as (child, workers):
         os.kill(child.pid, signal.SIGTSTP)

@@ -138,7 +138,7 @@ def test_a_story_can_wait_until_an_assert_holds(example):
     assert example.grade("right").outcome is Outcome.PASSED
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_sandbox_does_not_blame_a_program_for_what_a_handler_does(
     example, tmp_path, monkeypatch
 ):
@@ -177,7 +177,7 @@ def test_a_silent_program_does_not_pass_a_loop(example):
     assert example.grade("silent").happened == "no device sends a message"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("program", "reason"), [("wrong", "invents -1"), ("asserting", "AssertionError")]
 )
@@ -194,7 +194,7 @@ def test_asserts_count_when_python_optimizes(example, program, reason):
     assert (done.returncode, reason in done.stdout) == (1, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("place", ["loop", "direct handler", "condition of a story", "invariant"])
 def test_a_class_gets_the_same_reason(example, place, tmp_path, monkeypatch):
     example.write_case(PLACES[place])

@@ -110,7 +110,6 @@ def test_pasted_class_with_own_helper_is_not_borrowed(tmp_path, helper, expected
         assert is_borrowed(tmp_path / "dan", text.format(helper), 43, "Ring") is expected
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("lecture", range(1, 22))
 def test_solution_and_template_borrow_nothing(lecture):
@@ -119,7 +118,7 @@ def test_solution_and_template_borrow_nothing(lecture):
             assert find_borrowed_class(lecture, file, name, name) is None
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_gets_no_bonus_for_an_import(tmp_path):
     (tmp_path / "class/dan").mkdir(parents=True)
     (tmp_path / "class/dan/exercise7.py").write_text(BORROWED["import"], "utf-8")

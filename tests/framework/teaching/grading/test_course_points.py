@@ -128,7 +128,7 @@ def test_points_for_a_lecture_of_bonus_tasks_need_required(tmp_path, points):
     assert (status, 'required = ["task 3"]' in err) == (2, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(("required", "bonus"), [("[]", 8), ('["task 3"]', 0)])
 def test_required_says_what_the_points_of_bonus_tasks_are_in_a_handout(tmp_path, required, bonus):
     settings = f'[points.7]\n"task 3" = 8\nrequired = {required}\n'
@@ -138,7 +138,7 @@ def test_required_says_what_the_points_of_bonus_tasks_are_in_a_handout(tmp_path,
         assert sum(case.points for case in load_cases(7) if case.bonus) == pytest.approx(bonus)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_text_of_a_handout_names_the_remaining_bonus(tmp_path):
     (tmp_path / "course.toml").write_text('[points.7]\nrequired = ["task 3"]\n', "utf-8")
     assert command("handout", tmp_path / "out", "--course", tmp_path, "--lectures", 7).status == 0
@@ -170,7 +170,7 @@ def test_the_notice_on_bonus_points_counts_cases_that_a_handout_has_hidden(set_p
         assert update_bonus_notice(42, b"## Tasks\n").endswith(b"says: hidden cases.**\n")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_students_see_the_points_but_not_the_names_of_hidden_cases(set_points, tmp_path):
     set_points('"task 1" = 40\nsecret = 7\n"task 2" = 5\nrequired = ["extra"]')
     handout = tmp_path / "handout"
@@ -183,7 +183,7 @@ def test_students_see_the_points_but_not_the_names_of_hidden_cases(set_points, t
         assert "1 case with 7 points is hidden" in " ".join(out.split())
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_gradebook_says_what_to_read_in_a_program_that_passes(set_points):
     Path("class").mkdir()
     for name in ("right", "wrong"):

@@ -104,7 +104,7 @@ def test_checklist_shows_the_warning():
     assert WARNING in results[case.name].hint
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_handout_carries_the_key_to_grade_and_pytest():
     command("handout", "handout", "--course", declare("ours"), "--lectures", 7)
     hand_in(ORIGINAL_FILE, "handout/exercises")
@@ -113,7 +113,7 @@ def test_handout_carries_the_key_to_grade_and_pytest():
     assert WARNING in python("-m", "pytest", "--lecture=7", "--grading-seeds=1", folder="handout")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("program", ["--exercises=.", "--file=exercises/exercise7.py"])
 def test_autograder_ignores_the_key_of_a_submission(program):
     hand_in(OUR_FILE, "student")
@@ -123,7 +123,7 @@ def test_autograder_ignores_the_key_of_a_submission(program):
     assert "this course's template" in Path("student/out.json").read_text("utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("file", "text"),
     [("course.toml", "title = ["), ("lectures/lecture7.py", "open('imported', 'w')")],
@@ -138,7 +138,7 @@ def test_autograder_reports_without_the_course_of_a_submission(file, text):
     assert not Path("student/imported").exists()
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_autograder_of_a_handout_keeps_its_key_wherever_the_file_is():
     command("handout", "handout", "--course", declare("ours"), "--lectures", 7)
     hand_in(ORIGINAL_FILE, "student/src")
@@ -147,7 +147,7 @@ def test_autograder_of_a_handout_keeps_its_key_wherever_the_file_is():
     assert "this course's template" in Path("student/out.json").read_text("utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     hand_in(ORIGINAL_FILE, "class/anna")
     declare("original", "class/anna")
@@ -160,7 +160,7 @@ def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     assert WARNING in Path("grades.csv").read_text("utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("key", "options", "row"),
     [
@@ -176,7 +176,7 @@ def test_class_grades_by_the_original_tasks_only_if_told_to(key, options, row):
     assert (anna["status"], anna["total"]) == row
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_autograder_writes_no_score_for_an_original_file_until_the_key_is_set():
     hand_in(ORIGINAL_FILE, "student")
     autograde = (*GRADE, "--exercises", "student", "--gradescope", "out.json")
@@ -187,7 +187,7 @@ def test_autograder_writes_no_score_for_an_original_file_until_the_key_is_set():
     assert json.loads(Path("out.json").read_text("utf-8"))["score"] == 5
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_blames_no_key_if_its_history_is_lost(snapshot):
     hand_in(OUR_FILE, "class/anna")
     grade_class = (*GRADE, "--submissions", "class", "--course", declare("ours"))

@@ -103,8 +103,7 @@ def test_failed_run_exempts_only_blameless_devices(names, then, exempt, tmp_path
     assert ("need not" in answer.out) == (1 in exempt)
 
 
-@pytest.mark.slow
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_bank_that_fails_for_not_deciding_is_not_exempt(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     [mutant] = [

@@ -281,7 +281,7 @@ def test_a_stall_while_a_run_is_shortened_does_not_replace_its_failure(tmp_path,
     assert verdict.happened == "a device hears something"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_growing_chain_is_reported_by_its_doubled_transaction(tmp_path):
     solution = current_course().solution_path(10)
     source = solution.read_text(encoding="utf-8").replace("not in in_new_chain", "not in chain")

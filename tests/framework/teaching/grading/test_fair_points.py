@@ -22,7 +22,7 @@ from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.mutants import load_mutants
 from tests.framework.teaching.grading.suites import judging, task_of, told
 
-pytestmark = [pytest.mark.content, pytest.mark.usefixtures("by_name_only")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("by_name_only")]
 
 TASK_CODE = {
     int(path.stem.removeprefix("lecture")): read_toml(path, "list of tasks")
@@ -90,6 +90,7 @@ def test_task_without_its_code_loses_most_points(lecture, task, tmp_path):
     assert earned < sum(case.points for case in cases) / 2, told(verdicts)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("mutant", EDGE_CASE_MUTANTS, ids=str)
 def test_edge_case_costs_one_case_of_a_task(mutant, tmp_path):
     grader = judging(mutant.lecture, mutant.write(tmp_path), evidence=False, until_failure=True)

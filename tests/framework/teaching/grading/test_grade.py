@@ -43,7 +43,7 @@ def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
     assert [path.suffix for path in (tmp_path / "out").iterdir()] == [".jsonl"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_one_algorithm_is_graded_and_written_in_every_form(tmp_path):
     options = [part for form in REPORT_FORMATS for part in (f"--{form}", tmp_path / form)]
     _, out, _ = command(*BULLY, *options, "--out", tmp_path)
@@ -79,7 +79,7 @@ def test_who_gives_points_by_a_report_is_not_deceived(form, tmp_path):
     assert json.loads(path.read_text())["tests"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_who_gives_points_reads_that_no_namespace_holds_the_submission(tmp_path):
     nothing = {"PATH": str(tmp_path)}  # neither bubblewrap nor unshare
     options = map(str, (*BULLY, "--classroom", tmp_path / "file"))
@@ -87,7 +87,7 @@ def test_who_gives_points_reads_that_no_namespace_holds_the_submission(tmp_path)
     assert told.splitlines()[0] == describe_weak_isolation(LIMITS_ONLY)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_table_of_mutants_says_who_survives():
     status, out, _ = command("grade", "--lecture", 1, "--seeds", 2, "--mutants")
     assert status == 0

@@ -9,7 +9,7 @@ from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.mutants import Mutant
 from emulators.teaching.grading.verdicts.single_case import grade_case
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def grade_edited_solution(folder, lecture, case_name, *edits, **options):
@@ -23,6 +23,7 @@ def shows(verdict, code):
     return any(code in line.code for line in verdict.evidence.why.lines)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "first_step", ["pass", "self.medium.send(Heartbeat(self.index, 1, (0, 0)))"]
 )
@@ -40,6 +41,7 @@ def test_a_token_for_a_failed_device_is_shown_as_it_is_sent(tmp_path, first_step
     assert shows(verdict, "send(NumberedToken(")
 
 
+@pytest.mark.very_slow
 def test_a_sequencer_that_numbers_a_message_twice_is_told_so(tmp_path):
     edit = ("super().give_order(next_id)", "super().give_order(message_id)")
     verdict = grade_edited_solution(tmp_path, 5, "everything_is_delivered_once", edit)
@@ -126,6 +128,7 @@ def test_a_follower_that_commits_an_entry_that_may_not_match_is_told_so(tmp_path
     assert "which is further than its log is known to match the leader's" in verdict.happened
 
 
+@pytest.mark.very_slow
 def test_an_early_ok_is_traced_to_what_the_late_replica_has_sent(tmp_path):
     edit = ("chunkhandle, serial)\n\n", "chunkhandle, serial + 1)\n\n")
     verdict = grade_edited_solution(tmp_path, 8, "ok_means_stored_everywhere", edit)
@@ -138,12 +141,14 @@ def test_a_shadow_that_was_told_nothing_is_traced_to_the_master(tmp_path):
     assert shows(verdict, "gfsmaster[:1]")
 
 
+@pytest.mark.very_slow
 def test_an_announcement_that_misses_the_predecessor_is_shown_as_it_is_sent(tmp_path):
     edit = ("old_prev, _ = self.routing_data.prev", "old_prev = newcomer.index")
     verdict = grade_edited_solution(tmp_path, 11, "device_1_joins", edit)
     assert shows(verdict, "old_prev = newcomer.index")
 
 
+@pytest.mark.very_slow
 def test_an_update_that_is_acknowledged_but_not_executed_is_shown_at_the_backup(tmp_path):
     edit = ("            self.step = 0\n", "")
     verdict = grade_edited_solution(tmp_path, 17, "the_store_survives_crashes", edit)

@@ -18,7 +18,7 @@ from emulators.teaching.grading.mutants import SOLUTIONS
 from emulators.teaching.grading.verdicts.single_case import grade_case
 from tests.framework.teaching.grading.suites import told
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.very_slow
 
 TRAFFIC_FACTOR = 10
 TIME_FACTOR = 2

@@ -34,7 +34,10 @@ def list_points(verdicts):
 
 @pytest.mark.parametrize(
     "lecture",
-    [pytest.param(number, marks=() if number == 13 else pytest.mark.slow) for number in LECTURES],
+    [
+        pytest.param(number, marks=() if number == 13 else pytest.mark.very_slow)
+        for number in LECTURES
+    ],
 )
 def test_solution_with_every_todo_earns_all_points(lecture, tmp_path):
     files = with_todos(lecture, BUILTIN_COURSE.solution_path(lecture).read_text("utf-8"))
@@ -79,14 +82,14 @@ LEFTOVER_AND_WRONG = WRONG_BANK.replace(
 )
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_todo_of_a_finished_task_does_not_affect_a_later_one(tmp_path):
     tidy = grade(13, as_submitted(13, WRONG_BANK), tmp_path / "tidy")
     untidy = grade(13, as_submitted(13, LEFTOVER_AND_WRONG), tmp_path / "untidy")
     assert [verdict.outcome for verdict in untidy] == [verdict.outcome for verdict in tidy]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_todo_with_ever_new_texts_costs_no_points(tmp_path):
     line = "self.balance += message.amount"
     source = BANK.replace(line, f'{line}; todo(f"check {{self.balance}}")')
@@ -94,7 +97,7 @@ def test_todo_with_ever_new_texts_costs_no_points(tmp_path):
     assert all(verdict.has_full_points for verdict in verdicts), told(verdicts)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_replay_of_a_later_failure_skips_the_todo_too(tmp_path):
     folder = write_files(tmp_path, as_submitted(13, LEFTOVER_AND_WRONG))
     recorded = scripts.grade(13, exercises=folder, seeds=2, record=tmp_path / "out").recorded

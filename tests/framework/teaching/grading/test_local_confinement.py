@@ -181,7 +181,7 @@ def test_a_search_recognizes_a_device_that_has_written_more_to_its_log(tmp_path)
         assert fingerprint([log], ()) == before
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.skipif(os.name == "nt", reason="Windows does not count descriptors")
 @pytest.mark.filterwarnings("ignore::ResourceWarning", "ignore:codecs.open")
 @pytest.mark.parametrize(

@@ -320,7 +320,7 @@ def test_no_edit_gives_a_break_to_another_loop():
     assert "if-while" not in {edit.kind for edit in generate_edits(branch)}
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_an_endless_loop_is_located_without_waiting_for_the_watchdog(program, monkeypatch):
     interrupt = Mock(wraps=watchdog.raise_in_thread)
     monkeypatch.setattr(watchdog, "raise_in_thread", interrupt)

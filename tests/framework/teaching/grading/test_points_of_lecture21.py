@@ -7,7 +7,7 @@ from tests.framework.command_line import process
 from tests.framework.teaching.grading.suites import judging
 from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import edited
 
-pytestmark = [pytest.mark.content, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 ALL_POINTS = 20
 
@@ -23,11 +23,13 @@ def test_required_points_of_a_mutant(name, points, tmp_path):
     assert required_points(mutant.write(tmp_path)) == points
 
 
+@pytest.mark.very_slow
 def test_shards_may_leave_only_once_a_second(tmp_path):
     edits = {"for shard in lost_shards:\n            self.send_shard(self.number, shard)": "pass"}
     assert required_points(edited(21, tmp_path, edits)) == ALL_POINTS
 
 
+@pytest.mark.very_slow
 def test_a_replaced_controller_hides_no_bug(tmp_path):
     bug = {"        if any(shard not in self.shards for shard in own_shards):": "        if False:"}
     calm = "class RestlessController(RestlessController):\n    is_restless = False\n\n\n"
@@ -36,6 +38,7 @@ def test_a_replaced_controller_hides_no_bug(tmp_path):
     assert required_points(edited(21, tmp_path, edits)) == points < ALL_POINTS
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "patch",
     [

@@ -10,7 +10,7 @@ from tests.framework.teaching.grading.suites import judging, told
 from tests.framework.teaching.grading.test_points_of_lectures_1_to_6 import points_of
 from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import edited
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(

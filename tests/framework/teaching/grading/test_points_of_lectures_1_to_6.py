@@ -8,7 +8,7 @@ from emulators.execution.runs.run import EXERCISES
 from tests.framework.teaching.grading.suites import judging
 from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import edited, mutant
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def points_of(algorithm, lecture, folder):
@@ -157,6 +157,7 @@ class ISISMulticast(ISISWithTies):
 class Unused("""
 
 
+@pytest.mark.very_slow
 def test_isis_that_forgets_ties_within_one_sender_loses_one_case(tmp_path):
     folder = edited(5, tmp_path, {"class ISISMulticast(": BREAKS_TIES_BY_SENDER})
     assert points_of("ISISMulticast", 5, folder) == [0, 2]
@@ -175,6 +176,7 @@ def test_a_provided_multicast_earns_nothing(algorithm, tmp_path):
     assert points_of(algorithm, 5, tmp_path) == [0, 0]
 
 
+@pytest.mark.very_slow
 def test_a_sequencer_whose_long_queue_gets_stuck_loses_one_case(tmp_path):
     loop = "while (sender, self._next[sender]) in self._early"
     edits = {loop: f"{loop} and self._next[sender] - message_id[1] in (0, 1)"}
@@ -212,6 +214,7 @@ def test_order_between_groups_counts_unless_payloads_are_dropped(methods, expect
     assert points_of("FifoOverlapMulticast", 5, folder) == expected
 
 
+@pytest.mark.very_slow
 def test_paxos_whose_proposers_start_in_turn_earns_all_points(tmp_path):
     edits = {"self._rounds_left = 0\n": "self._rounds_left = 20 * network.index\n"}
     assert points_of("PAXOS", 6, edited(6, tmp_path, edits)) == [1, 2, 2, 2, 1, 1]

@@ -6,7 +6,7 @@ from emulators.teaching.grading.mutants import SOLUTIONS, load_mutants
 from emulators.teaching.grading.reports.causes import group_by_cause
 from tests.framework.teaching.grading.suites import Outcome, judging, told
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 
 def edited(lecture, folder, edits):
@@ -32,6 +32,7 @@ def points(verdicts):
     return sum(verdict.points for verdict in verdicts)
 
 
+@pytest.mark.very_slow
 def test_records_may_be_forwarded_and_read_as_bytes(tmp_path):
     edits = {
         "serial, pending.data)": "serial, pending.data.encode('utf-16'))",
@@ -42,6 +43,7 @@ def test_records_may_be_forwarded_and_read_as_bytes(tmp_path):
     assert points(verdicts) == 19, told(verdicts)
 
 
+@pytest.mark.very_slow
 def test_counts_may_be_compressed(tmp_path):
     edits = {
         "from collections import Counter\n": "import json, zlib\nfrom collections import Counter\n",
@@ -82,6 +84,7 @@ def test_another_finger_within_the_bound_on_hops_breaks_only_a_rule(tmp_path):
     assert points(verdicts) == 6.5, told(verdicts)
 
 
+@pytest.mark.very_slow
 def test_a_wrong_end_of_an_interval_is_one_failure_and_stops_no_case(tmp_path):
     verdicts = verdicts_of(11, mutant(11, "own_id_is_not_mine", tmp_path), "3", "4")
     failures = [verdict for verdict in verdicts if verdict.outcome is not Outcome.PASSED]

@@ -35,7 +35,7 @@ def failed_with_a_command(lecture, folder):
     raise AssertionError("no report has a command")
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)

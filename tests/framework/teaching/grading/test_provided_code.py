@@ -517,7 +517,7 @@ def test_a_written_report_has_the_note(hand_in, form):
     assert report.note in form(report)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_gradebook_has_the_note(hand_in, tmp_path):
     hand_in(without_writes(RIGHT))
     gradebook = tmp_path / "grades.csv"
@@ -525,7 +525,6 @@ def test_the_gradebook_has_the_note(hand_in, tmp_path):
     assert "Provided code was changed: Client.run" in gradebook.read_text("utf-8")
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("lecture", range(1, 22))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
@@ -542,7 +541,6 @@ def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     assert [name for name in declaration.harness if name not in parts] == []
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     "lecture", [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].harness]
@@ -648,7 +646,7 @@ def test_class_needs_a_look_if_only_the_provided_code_costs_points(hand_in, tmp_
     assert row["note"] == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_gets_its_points_once_the_course_has_its_template(hand_in, tmp_path):
     hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS)
     grade_class(tmp_path)
@@ -657,14 +655,14 @@ def test_class_gets_its_points_once_the_course_has_its_template(hand_in, tmp_pat
     assert (row["status"], row["total"], row["note"]) == ("graded", "1", "")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_grades_a_program_that_also_fails_with_its_own_provided_code(hand_in, tmp_path):
     hand_in(edited(TODO, SERVE.format("None"), OTHER_TEMPLATE), HARNESS)
     row = grade_class(tmp_path)
     assert (row["status"], row["total"]) == ("graded", "0")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_compares_files_that_need_a_look_for_copies(hand_in, tmp_path):
     own_work = "".join(f"TOTAL = abs({'-' * count}sum([1, 2]))\n" for count in range(30))
     folder = hand_in(RIGHT_ON_OTHER_TEMPLATE + own_work, HARNESS).folder
@@ -675,7 +673,7 @@ def test_class_compares_files_that_need_a_look_for_copies(hand_in, tmp_path):
     assert (f">{folder.name}<" in similar, ">eve<" in similar) == (True, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_is_graded_on_a_template_that_imports_provided_code_indirectly(tmp_path):
     course = tmp_path / "course"
     (course / "exercises").mkdir(parents=True)
@@ -688,7 +686,7 @@ def test_class_is_graded_on_a_template_that_imports_provided_code_indirectly(tmp
     assert (row["status"], row["total"]) == ("graded", "20")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_autograder_says_that_other_provided_code_needs_a_look(hand_in, tmp_path, snapshot):
     folder = hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS).folder
     results = tmp_path / "results.json"
@@ -723,7 +721,7 @@ def test_second_test_that_cannot_run_leaves_no_points(hand_in):
     assert retest_with_provided_harness(passed, submission, lambda _: not_run).points == 0
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_needs_a_look_if_the_second_test_raises(hand_in, tmp_path):
     hand_in(with_lists_as_values())
     row = grade_class(tmp_path)

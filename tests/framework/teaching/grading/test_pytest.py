@@ -16,7 +16,6 @@ from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, process, words_of
 from tests.framework.teaching.handout.courses import append, hand_out, own_course
 
-slow = pytest.mark.slow
 SEEDS = "--grading-seeds=2"
 
 
@@ -70,7 +69,7 @@ def handout(untouched, tmp_path):
     return shutil.copytree(untouched, tmp_path / "handout")
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_forgotten_debugger_is_named_below_the_points(handout):
     solve(handout, 1, "import pdb; pdb.set_trace()")
     status, lines = typed(handout, "--lecture", 1, "--algorithm", "RingGossip", SEEDS)
@@ -86,7 +85,7 @@ def wrong(handout):
     return handout
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
     options = ("--lecture", 7, "--exercises", "tests/solutions", "-p", "no:cacheprovider")
     status, lines = typed(ROOT, *options, "--grading-seeds=1")
@@ -96,13 +95,13 @@ def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
     assert f" {graded.partition(': ')[2]}, {graded.partition(':')[0]} in " in lines[-1]
 
 
-@slow
+@pytest.mark.slow
 def test_a_checkout_names_its_own_tests_when_it_only_collects():
     _, lines = typed(ROOT, "tests", "--lecture=1", "--collect-only", "-q", "-p", "no:cacheprovider")
     assert lines[-2].endswith(" tests` tests the framework.")
 
 
-@slow
+@pytest.mark.very_slow
 def test_an_untouched_handout_passes_only_if_not_all_is_required(handout):
     status, lines = typed(handout, "--junitxml=j.xml", "--no-require-all")
     assert status == 0
@@ -113,7 +112,7 @@ def test_an_untouched_handout_passes_only_if_not_all_is_required(handout):
     assert "not implemented yet: Gossip.run" in report.find(".//skipped").get("message")
 
 
-@slow
+@pytest.mark.very_slow
 def test_skips_have_their_reasons(untouched):
     _, lines = typed(untouched, "--lecture", 1, "-rs", "--no-require-all")
     skips = [line for line in lines if line.startswith("SKIPPED [1] ")]
@@ -121,7 +120,7 @@ def test_skips_have_their_reasons(untouched):
     assert all(": not implemented yet: " in line for line in skips)
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_slip_is_in_the_summary_and_the_turns_fit_the_terminal(handout):
     solve(handout, 1, replaced=[("not self.knows_everything()", "not self.knows_everything")])
     _, lines = typed(handout, "--lecture", 1, "-x", SEEDS, COLUMNS="60")
@@ -130,7 +129,7 @@ def test_a_slip_is_in_the_summary_and_the_turns_fit_the_terminal(handout):
     assert 50 < max(map(len, turns.splitlines())) <= 60
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_missed_bonus_ends_with_its_verdict(tmp_path):
     source = pasted("exercise7").replace("message.decided()", "message.decided")
     (tmp_path / "exercise7.py").write_text(source, "utf-8")
@@ -141,14 +140,14 @@ def test_a_missed_bonus_ends_with_its_verdict(tmp_path):
     assert "decided is a method" in verdict
 
 
-@slow
+@pytest.mark.very_slow
 def test_an_untouched_handout_fails(handout):
     status, lines = typed(handout)
     assert status == 1
     assert " - not implemented yet: Gossip.run: continue until" in failures(lines)[0]
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("more", [(), ("-p", "xdist", "-n", "2")], ids=["alone", "xdist"])
 def test_one_mistake_is_explained_once_with_the_counts_and_points_of_grade(wrong, more):
     status, lines = typed(wrong, "--lecture", 2, SEEDS, "--junitxml=pytest.xml", *more)
@@ -169,7 +168,7 @@ def test_one_mistake_is_explained_once_with_the_counts_and_points_of_grade(wrong
     assert lines[-2].endswith("grade --lecture 2 --seeds 2 --locate")
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("code", "reason"),
     [("GossipMessage.__init__ = lambda *_: {}[0]", "KeyError: 0"), ("def (", "invalid syntax")],
@@ -184,7 +183,7 @@ def test_an_exception_that_all_cases_meet_is_explained_once(handout, code, reaso
     assert junit_counts(handout / "pytest.xml") == junit_counts(handout / "grade.xml")
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_case_that_is_chosen_alone_explains_the_one_it_needs(wrong):
     _, whole = typed(wrong, "--lecture", 2, SEEDS, "-x")
     status, alone = typed(wrong, "-k", "no_table_is_sent", SEEDS)
@@ -192,7 +191,7 @@ def test_a_case_that_is_chosen_alone_explains_the_one_it_needs(wrong):
     assert failures(whole)[0].partition(" - ")[2] in " ".join(" ".join(alone).split())
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_partial_run_has_no_points(handout):
     solve(handout, 1)
     _, lines = typed(handout, "-k", "ring_is_respected", SEEDS, "--junitxml=j.xml")
@@ -209,7 +208,7 @@ class Gossip(Gossip):
 """
 
 
-@slow
+@pytest.mark.very_slow
 def test_last_failed_finds_a_second_mistake_behind_the_first(handout):
     solve(handout, 1, FORGETFUL_GOSSIP.format(sizes=(2, 50)))
     typed(handout, "--lecture", 1, "--algorithm", "Gossip", SEEDS)
@@ -219,7 +218,7 @@ def test_last_failed_finds_a_second_mistake_behind_the_first(handout):
     assert (status, "::test_fifty_devices" in failure) == (1, True)
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("original", "copy"),
     [
@@ -242,7 +241,7 @@ def test_a_copy_is_named_and_changes_no_points(handout, original, copy):
     assert lines[-2] == f"Ignored, as a copy or as cases outside a suite: {copy}"
 
 
-@slow
+@pytest.mark.slow
 def test_a_broken_copy_in_a_course_of_ones_own_is_not_imported(tmp_path):
     course = own_course(tmp_path / "course")
     (course / "tests/lectures/test_lecture43 2.py").write_text("<<<<<<< half a file")
@@ -250,7 +249,7 @@ def test_a_broken_copy_in_a_course_of_ones_own_is_not_imported(tmp_path):
     assert (status, lines[-2].endswith(": tests/lectures/test_lecture43 2.py")) == (1, True)
 
 
-@slow
+@pytest.mark.very_slow
 def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
     handout,
 ):
@@ -260,7 +259,7 @@ def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
     assert (status, " 1 passed" in lines[-1]) == (0, True)
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("start", "has_random_hashes"),
     [("pass", 0), ("sys.settrace(lambda *_: None)", 1), ("sys.modules['ipykernel'] = sys", 0)],
@@ -277,7 +276,7 @@ def test_pytest_main_grades_with_fixed_hashes_unless_its_own_process_is_needed(
     )
 
 
-@slow
+@pytest.mark.very_slow
 def test_the_command_line_replays_what_the_grading_of_a_script_has_recorded(handout):
     (handout / "exercises" / "exercise1.py").write_text(
         "from emulators.Device import Device\n"
@@ -301,14 +300,14 @@ def run_with_random_hashes(folder, script):
     subprocess.run([sys.executable, "-c", script], cwd=folder, env=environment, check=True)
 
 
-@slow
+@pytest.mark.very_slow
 def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
     append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
     shutil.copytree(untouched, handout / "last year")
     assert " 1 passed, 18 skipped" in f" {typed(handout, '--no-require-all')[1][-1]}"
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("options", "status"),
     [
@@ -328,14 +327,14 @@ def test_pytest_runs_no_conftest_or_test_of_a_submission(handout, options, statu
     assert (answer[0], (handout / "has_run").exists()) == (status, False)
 
 
-@slow
+@pytest.mark.slow
 def test_a_named_lecture_leaves_out_other_tests(handout):
     append(handout / "exercises/test_mine.py", "import absent\n")
     status, lines = typed(handout, "--lecture", 1)
     assert (status, " 9 failed, 1 skipped, 0 of 11 points" in lines[-1]) == (1, True)
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("options", "status", "words"),
     [
@@ -350,7 +349,7 @@ def test_a_wrong_option_is_named(untouched, options, status, words):
     assert (answer[0], words in "\n".join(answer[1])) == (status, True)
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_course_of_ones_own_is_graded_in_its_folder_and_from_a_checkout(tmp_path):
     course = tmp_path / "course"
     course.mkdir()
@@ -365,7 +364,7 @@ def test_a_course_of_ones_own_is_graded_in_its_folder_and_from_a_checkout(tmp_pa
     assert f'type: pytest "--course={course}"' in line
 
 
-@slow
+@pytest.mark.slow
 def test_a_course_with_the_settings_of_an_earlier_release_is_graded(tmp_path):
     course = own_course(tmp_path / "course")
     shutil.copy(course / "tests/solutions/exercise43.py", course / "exercises")
@@ -388,7 +387,7 @@ def bare_python(tmp_path):
     return python
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_python):
     venv.create(handout / ".venv")
     packages = next((handout / ".venv").rglob("site-packages"))
@@ -397,7 +396,7 @@ def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_pytho
     assert (status, "0 of 8 points" in lines[-1]) == (1, True)
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", ["contract", "exercises", "framework/engine/kernel", "manual"])
 def test_missing_tools_of_the_frameworks_tests_are_one_line(folder, bare_python):
     installed = Path(pytest.__file__).parents[1]
@@ -408,7 +407,7 @@ def test_missing_tools_of_the_frameworks_tests_are_one_line(folder, bare_python)
     assert (status, "`python3 tests`" in line, "tests/requirements.txt" in line) == (4, True, True)
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "expected"), [("pass", (0, False)), ("import absent", (1, True))])
 def test_a_missing_tool_of_other_tests_is_named_only_after_a_failure(tmp_path, code, expected):
     (tmp_path / "conftest.py").write_text(
@@ -421,7 +420,7 @@ def test_a_missing_tool_of_other_tests_is_named_only_after_a_failure(tmp_path, c
     assert (status, "such as absent>=1: type `python3 tests`" in lines[-2]) == expected
 
 
-@slow
+@pytest.mark.slow
 def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, bare_python):
     editor = [bare_python, "-E", "-c", "import pytest; raise SystemExit(pytest.main([]))"]
     result = subprocess.run(editor, cwd=untouched, capture_output=True, text=True)

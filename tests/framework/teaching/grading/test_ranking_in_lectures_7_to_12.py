@@ -11,7 +11,7 @@ from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import (
     verdict_on,
 )
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 UNCALLED_VOTE = {"self._leader = message.vote()": "self._leader = message.vote"}
 ROLL_CALL = {
@@ -127,6 +127,7 @@ def test_a_slip_costs_less_than_half_of_its_task(lecture, task, edits, tmp_path)
     assert 0.5 < measure_share(lecture, task, edited(lecture, tmp_path, edits)) < 1
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lecture", "task", "name"),
     [
@@ -143,15 +144,18 @@ def test_skipping_the_idea_of_a_task_costs_at_least_half(lecture, task, name, tm
     assert measure_share(lecture, task, mutant(lecture, name, tmp_path)) <= 0.5
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("name", ["remembers_the_last_mapper", "asks_again_and_adds_again"])
 def test_a_slip_in_the_visits_costs_less_than_half_of_its_task(name, tmp_path):
     assert 0.5 < measure_share(9, "4", mutant(9, name, tmp_path)) < 1
 
 
+@pytest.mark.very_slow
 def test_waiting_for_a_while_does_not_replace_acknowledgments(tmp_path):
     assert measure_share(8, "4", edited(8, tmp_path, OK_BY_THE_CLOCK)) == 0.5
 
 
+@pytest.mark.very_slow
 def test_reducers_cannot_do_the_partitioning_for_the_mappers(tmp_path):
     assert 0 < measure_share(9, "4", edited(9, tmp_path, NO_PARTITIONS)) < 0.5
 
@@ -185,6 +189,6 @@ LEARNS_FROM_REQUESTS = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_aodv_may_learn_routes_from_requests_as_well(tmp_path):
     assert measure_share(12, "3", edited(12, tmp_path, LEARNS_FROM_REQUESTS)) == 1

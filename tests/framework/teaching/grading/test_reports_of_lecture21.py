@@ -9,7 +9,7 @@ from tests.framework.teaching.grading.suites import judging
 from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import edited, mutant
 from tests.framework.teaching.grading.test_variants_of_lecture21 import COMPARES_ONLY_ATTEMPTS
 
-pytestmark = [pytest.mark.content, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 FINISHES = "        self.finished.add(decision.attempt)\n"
 CLEARS_LOCKS = {FINISHES: f"{FINISHES}        self.locks.clear()\n"}
@@ -27,6 +27,7 @@ def report(folder, case):
     return " ".join(" ".join([verdict.happened, *verdict.evidence.lines]).split())
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("edits", [CLEARS_LOCKS, CLEARS_LOCKS | ANSWERS_LATE], ids=["now", "late"])
 def test_foreign_release_is_shown_whenever_the_result_arrives(edits, tmp_path):
     text = report(edited(21, tmp_path, edits), "conflicting_transactions")
@@ -34,11 +35,13 @@ def test_foreign_release_is_shown_whenever_the_result_arrives(edits, tmp_path):
     assert "self.locks.clear()" in text
 
 
+@pytest.mark.very_slow
 def test_foreign_release_is_shown_if_attempts_have_their_own_class(tmp_path):
     folder = edited(21, tmp_path, CLEARS_LOCKS | COMPARES_ONLY_ATTEMPTS)
     assert "although it has voted yes" in report(folder, "conflicting_transactions")
 
 
+@pytest.mark.very_slow
 def test_wrong_result_is_shown_if_the_groups_cannot_be_copied(tmp_path):
     nesting = "        self.nested = []\n        for _ in range(100_000):\n"
     nesting += "            self.nested = [self.nested]\n"

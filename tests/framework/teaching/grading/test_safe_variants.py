@@ -8,7 +8,7 @@ from emulators.teaching.grading.grader import Grader
 from emulators.teaching.grading.mutants import SOLUTIONS
 from emulators.teaching.grading.verdicts.single_case import grade_case
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 SKIPS_PHASE_ONE = {
     "        self._network.prepare(self._proposed_id)\n": """\
@@ -74,6 +74,7 @@ def verdict_on(name, submission):
     return grade_case(case, submission)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lecture", "edits", "name"),
     [

@@ -263,7 +263,7 @@ def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
     assert "device[1].heard[5] does not exist" in verdict.notes[0]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("keyword", "outcome"), [("goals", Outcome.COULD_NOT_RUN), ("invariants", Outcome.PASSED)]
 )
@@ -325,7 +325,7 @@ def test_a_reached_goal_does_not_end_the_search_for_violations(search):
     assert verdict.outcome is Outcome.FAILED
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_goal_beyond_the_limit_on_states_is_not_tested(search):
     verdict = search(held("abcdef"), "none", goals={"x arrives": heard(1, "x")}, states=20)
     assert (verdict.outcome, verdict.points) == (Outcome.COULD_NOT_RUN, 0)
@@ -343,7 +343,7 @@ def test_a_goal_may_need_a_draw_that_the_search_has_not_tried(search):
     assert "some schedule reaches" in search(held("#"), goals=[heard(1, "#5")]).looked_at
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("keyword", "reason"),
     [("goals", "nor a random run reached"), ("invariants", "neither a search nor runs could tell")],
@@ -419,7 +419,7 @@ def test_a_broken_rule_does_not_make_up_for_undecided_guarantees(example):
     assert example.grade("wrong").points == 0
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("rules", [[], ["deadlock"]])
 def test_a_stopped_search_for_a_livelock_falls_back_on_termination(example, rules):
     example.write_case(f"submission.schedules(states=2).satisfy('livelock', rules={rules})")
@@ -569,13 +569,13 @@ def test_a_goal_fails_if_the_runs_without_a_limit_on_timers_are_pruned_before_it
     assert "40 random runs without that limit" in verdict.happened
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
     verdict = search(held("ab"), "none", goals=[heard(1, "c")], timers=0, algorithm="Counts")
     assert "the search was incomplete" in verdict.happened
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_limit_on_states_also_stops_a_search_whose_states_are_expensive(search):
     verdict = search(held("abcdefgh"), "none", goals=[heard(1, "x")], states=1, algorithm="Counts")
     assert verdict.outcome is Outcome.COULD_NOT_RUN
@@ -767,7 +767,7 @@ def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatc
     assert extent in example.grade("right").looked_at
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("network", ["async", "sync"])
 def test_random_schedules_replace_a_search_that_draws_in_vain(example, network):
     file = example.folder / "wrong/exercise42.py"
@@ -784,7 +784,7 @@ DRAWS = [
 ]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("draw", DRAWS)
 def test_draws_do_not_hide_a_broken_invariant(example, monkeypatch, draw):
     monkeypatch.setattr("emulators.search.explore.device.process_automaton._MAX_DRAWS", 1_000)
@@ -794,7 +794,7 @@ def test_draws_do_not_hide_a_broken_invariant(example, monkeypatch, draw):
     assert "is_safe" in example.grade("wrong").happened
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(("losses", "outcome"), [(0, Outcome.PASSED), (1, Outcome.FAILED)])
 def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
     file = example.folder / "right/exercise42.py"
@@ -813,7 +813,7 @@ def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
         assert replay.status == 1
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("prunes", [[], ["device[0].number < 0"]])
 def test_draws_do_not_hide_that_a_program_never_ends(example, prunes):
     file = example.folder / "right/exercise42.py"
@@ -828,7 +828,7 @@ def test_draws_do_not_hide_that_a_program_never_ends(example, prunes):
     assert "had not ended" in example.grade("right").happened
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_draws_do_not_bring_back_what_a_case_prunes(example):
     file = example.folder / "wrong/exercise42.py"
     draw = f"  {DRAWS[0]}\n        self.is_excluded = True\n        last = "

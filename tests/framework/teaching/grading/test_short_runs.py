@@ -140,7 +140,7 @@ def test_a_judgement_that_cannot_judge_a_short_run_keeps_the_long_one(tmp_path):
     assert (str(found.outcome), events(found)["receive"]) == ("failed", 20)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_story_that_breaks_a_promise_is_shrunk_with_its_cues(tmp_path):
     (mutant,) = (known for known in load_mutants(18) if known.name == "heartbeat_is_not_checked")
 

@@ -25,7 +25,7 @@ def drawn_mutants(lecture, number=3):
     return random.Random(lecture).sample(list(load_mutants(lecture)), number)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @each_lecture
 def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     """It is pasted into its template, calls `self.index()`, and is not taken for tampering."""
@@ -37,7 +37,7 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     assert found == ("", [], {"passed"}), words(record)
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "mutant",
     [mutant for lecture in list_lectures_with_suites() for mutant in drawn_mutants(lecture)],
@@ -53,7 +53,7 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
     assert passed == [], told(passed)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @pytest.mark.parametrize(("comparison", "outcome"), [("==", "passed"), (">", "failed")])
 def test_an_original_client_must_get_its_result_files_under_any_name(comparison, outcome, tmp_path):
     text = (ROOT / "tests/framework/teaching/grading/originals/exercise9.py").read_text("utf-8")
@@ -90,7 +90,7 @@ def gossip_points(text, folder, template):
     return sum(grader.grade(case).points for case in grader.cases.values() if case.task == "1")
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("template", ["ours", "original"])
 @pytest.mark.parametrize(
     "text",
@@ -108,7 +108,7 @@ def test_renaming_the_secrets_changes_no_points(text, template, tmp_path):
     assert (points == 5) is (text == GOSSIP)
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 1)], ids=["5", "1"])
 def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points, tmp_path):
     assert gossip_points(text, tmp_path / "kept", "ours") == points
@@ -116,27 +116,27 @@ def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points,
     assert gossip_points(text, tmp_path, "ours") == points
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["_secrets", "known"])
 def test_the_secrets_may_be_stored_only_at_the_end(name, tmp_path):
     text = GOSSIP.replace("self._secrets", "known").replace("everybody", "self.everybody")
     assert gossip_points(f"{text}        self.{name} = known\n", tmp_path, "ours") == 5
 
 
-@pytest.mark.content
+@pytest.mark.slow
 def test_a_file_of_the_original_course_may_keep_its_secrets_in_a_local_variable(tmp_path):
     text = GOSSIP.replace("self._secrets", "known").replace("everybody", "self.everybody")
     assert gossip_points(text, tmp_path, "original") == 5
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["_secrets", "known"])
 def test_knowing_the_secrets_in_advance_earns_nothing_under_any_name(name, tmp_path):
     text = GOSSIP.replace("= {self.index}", "= everybody").replace("_secrets", name)
     assert gossip_points(text, tmp_path, "ours") == 0
 
 
-@pytest.mark.content
+@pytest.mark.slow
 def test_a_chord_passes_with_another_name_for_its_finger_table(tmp_path):
     text = (ROOT / "benchmarks/data/shortcuts/exercise11.py").read_text("utf-8")
     (tmp_path / "exercise11.py").write_text(text.replace("finger_table", "renamed"), "utf-8")
@@ -145,7 +145,7 @@ def test_a_chord_passes_with_another_name_for_its_finger_table(tmp_path):
     assert verdict.has_full_points, told([verdict])
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_a_wrong_chord_is_graded_with_another_name_for_its_entry_node(tmp_path):
     (mutant,) = [mutant for mutant in load_mutants(11) if mutant.name == "circle_is_a_line"]
     file = mutant.write(tmp_path) / "exercise11.py"
@@ -155,7 +155,7 @@ def test_a_wrong_chord_is_graded_with_another_name_for_its_entry_node(tmp_path):
     assert [verdict for verdict in verdicts if verdict.is_grader_error] == []
 
 
-@pytest.mark.content
+@pytest.mark.slow
 def test_renaming_the_finger_table_hides_no_bad_hop(tmp_path):
     (mutant,) = [mutant for mutant in load_mutants(11) if mutant.name == "second_best_finger"]
     file = mutant.write(tmp_path) / "exercise11.py"
@@ -175,7 +175,7 @@ def king_points(edits, name, folder):
     return sum(verdict.points for verdict in verdicts)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @pytest.mark.parametrize("name", ["value", "vote"])
 @pytest.mark.parametrize(
     ("edits", "points"),
@@ -192,14 +192,14 @@ def test_an_original_king_may_rename_its_vote(edits, points, name, tmp_path):
     assert king_points(edits, name, tmp_path) == points
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @pytest.mark.parametrize("name", ["value", "vote"])
 def test_an_original_king_may_send_a_number_as_a_text(name, tmp_path):
     edits = {"Propose(v)": "Propose(str(v))", "return self._value": "return int(self._value)"}
     assert king_points(edits, name, tmp_path) == 7
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_a_renamed_vote_may_stand_for_a_word(tmp_path):
     edits = {
         "1, 100": "0, 1",
@@ -208,13 +208,13 @@ def test_a_renamed_vote_may_stand_for_a_word(tmp_path):
     assert king_points(edits, "vote", tmp_path) == 7
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_a_renamed_vote_may_stand_for_another_number(tmp_path):
     edits = {"Propose(v)": "Propose(v + 1)", "return self._value": "return self._value - 1"}
     assert king_points(edits, "vote", tmp_path) == 7
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(
     tmp_path, monkeypatch, snapshot
 ):

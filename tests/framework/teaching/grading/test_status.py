@@ -14,7 +14,6 @@ from emulators.support.base.errors import UsageError
 from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, process, refusal
 
-slow = pytest.mark.slow
 SOLUTION = pasted("exercise1")
 PROGRAMS = {
     "template": (ROOT / "exercises/exercise1.py").read_text("utf-8"),
@@ -56,10 +55,14 @@ def has_junit_failure(file):
         ("template", {"require_all": False}, "open"),
         ("template", {"algorithm": "ImprovedRingGossip"}, "bad"),
         ("template", {"algorithm": "ImprovedRingGossip", "require_all": False}, "open"),
-        pytest.param("solution", {}, "good", marks=slow),
-        pytest.param("wrong bonus", {}, "good", marks=slow),
-        pytest.param("wrong bonus", {"algorithm": "ImprovedRingGossip"}, "bad", marks=slow),
-        pytest.param("solution", {"algorithm": "ImprovedRingGossip"}, "good", marks=slow),
+        pytest.param("solution", {}, "good", marks=pytest.mark.slow),
+        pytest.param("wrong bonus", {}, "good", marks=pytest.mark.slow),
+        pytest.param(
+            "wrong bonus", {"algorithm": "ImprovedRingGossip"}, "bad", marks=pytest.mark.slow
+        ),
+        pytest.param(
+            "solution", {"algorithm": "ImprovedRingGossip"}, "good", marks=pytest.mark.slow
+        ),
     ],
 )
 def test_reports_agree_with_the_status(program, options, tone):
@@ -83,8 +86,10 @@ ONLY_BONUS = [
     (4, (ROOT / "exercises/exercise4.py").read_text("utf-8"), 1),
     (7, (ROOT / "exercises/exercise7.py").read_text("utf-8"), 1),
     (7, "def (", 1),
-    pytest.param(7, pasted("exercise7") + "Bully.start_election = lambda self: 0", 1, marks=slow),
-    pytest.param(7, pasted("exercise7"), 0, marks=slow),
+    pytest.param(
+        7, pasted("exercise7") + "Bully.start_election = lambda self: 0", 1, marks=pytest.mark.slow
+    ),
+    pytest.param(7, pasted("exercise7"), 0, marks=pytest.mark.slow),
 ]
 only_bonus = pytest.mark.parametrize(
     ("lecture", "source", "status"), ONLY_BONUS, ids=["4", "7", "broken", "wrong", "solved"]
@@ -131,7 +136,7 @@ def grade_for_platform(*options):
     return json.loads(results.read_bytes())["score"] if results.exists() else done.stderr
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("options", "score"),
     [("--file=work/exercise1.py", 13), ("", 13), ("--course=.", 112)],
@@ -142,7 +147,7 @@ def test_autograder_ignores_the_current_folder_unless_it_is_named(options, score
     assert grade_for_platform("--lecture=1", "--template=ours", *options.split()) == score
 
 
-@slow
+@pytest.mark.slow
 def test_autograder_refuses_a_lecture_of_the_current_folder():
     command("new", "--lecture", 42, "Largest", "--course", Path.cwd())
     assert "name your course with --course" in grade_for_platform("--lecture=42")
@@ -151,7 +156,7 @@ def test_autograder_refuses_a_lecture_of_the_current_folder():
 # -- pytest
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("options", "status"),
     [
@@ -167,7 +172,7 @@ def test_pytest_in_the_project_fails_unfinished_work_that_is_named(options, stat
     assert run_pytest(*options.split()).returncode == status
 
 
-@slow
+@pytest.mark.very_slow
 def test_pytest_reports_a_failing_bonus_and_passes():
     junit = Path("junit.xml").absolute()
     folder = write(PROGRAMS["wrong bonus"])
@@ -176,28 +181,28 @@ def test_pytest_reports_a_failing_bonus_and_passes():
     assert "ZeroDivisionError" in done.stdout
 
 
-@slow
+@pytest.mark.very_slow
 @only_bonus
 def test_bonus_decides_pytest_in_a_lecture_without_required_cases(lecture, source, status):
     folder = write(source, lecture)
     assert run_pytest(f"--lecture={lecture}", f"--exercises={folder}").returncode == status
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("choice", ["--algorithm=ImprovedRingGossip", "-kImprovedRingGossip"])
 def test_bonus_decides_pytest_if_it_is_named(choice):
     folder = write(PROGRAMS["wrong bonus"])
     assert run_pytest("--lecture=1", f"--exercises={folder}", choice).returncode == 1
 
 
-@slow
+@pytest.mark.very_slow
 def test_pytest_grades_every_named_lecture():
     done = run_pytest("--lecture=1", "--lecture=7")
     lines = [line[:10] for line in done.stdout.splitlines() if line.startswith("Lecture ")]
     assert (done.returncode, lines) == (1, ["Lecture 1:", "Lecture 7:"])
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "words"),
     [

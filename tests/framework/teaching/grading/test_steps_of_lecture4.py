@@ -10,7 +10,7 @@ from tests.framework.command_line import ROOT, command
 from tests.framework.teaching.grading.suites import Outcome, judging
 from tests.framework.teaching.grading.test_pytest import typed
 
-pytestmark = pytest.mark.content
+pytestmark = pytest.mark.slow
 
 CASE = "your_steps_break_hasty"
 WEAK_STEPS = 'STEPS = [("ask", 1)]\n'
@@ -123,7 +123,7 @@ def test_locate_is_offered_only_for_own_code(code, can_locate, tmp_path):
     assert build_case_result(grader.grade(grader.cases[CASE]), grader).can_locate is can_locate
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_report_of_weak_steps_replays_their_run(tmp_path, monkeypatch):
     monkeypatch.chdir(write(tmp_path, WEAK_STEPS))
     report = command("grade", "--lecture", "4", "--exercises", ".", "--algorithm", "SuzukiKasami")
@@ -134,7 +134,7 @@ def test_report_of_weak_steps_replays_their_run(tmp_path, monkeypatch):
     assert "Hasty survives your steps" in replay.out
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_report_of_a_pass_replays_the_violation(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     report = command("grade", "--lecture=4", "--exercises", SOLUTIONS, "--algorithm=SuzukiKasami")
@@ -145,7 +145,7 @@ def test_report_of_a_pass_replays_the_violation(tmp_path, monkeypatch):
     assert "device 1 of Hasty asks, but never enters" in replay.out
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_class_report_of_a_pass_has_the_steps(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     folder = tmp_path / "class" / "ida"
@@ -156,7 +156,7 @@ def test_class_report_of_a_pass_has_the_steps(tmp_path, monkeypatch):
     assert "token at 2; 1 waits" in page
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_pytest_offers_no_locate_for_steps(tmp_path):
     folder = write(tmp_path, "STEPS = [1]")
     _, lines = typed(ROOT, "--lecture=4", f"--exercises={folder}", "-k", CASE)

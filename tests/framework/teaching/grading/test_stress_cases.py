@@ -42,7 +42,7 @@ def test_an_untouched_template_is_not_yet_implemented():
     assert found.outcome is Outcome.NOT_YET_IMPLEMENTED
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
     def judge(submission):
         busy = {"FIFO": False, "SNAPSHOTS": 4, "TRANSFERS": 20}

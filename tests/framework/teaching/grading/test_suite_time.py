@@ -143,7 +143,7 @@ def test_many_short_calls_of_a_suite_are_not_charged_either(tmp_path):
     assert verdict.outcome is Outcome.PASSED
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_slow_program_is_stopped_beside_a_slow_suite(tmp_path):
     slow = {"messages": 10_000, "work": "sum(range(500_000))"}
     verdict = verdict_of(tmp_path, in_an_adversary, lambda: compute(0.002), **slow)
@@ -241,7 +241,7 @@ def test_slow(submission):
 '''
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_sandbox_does_not_charge_the_suites_time(tmp_path, monkeypatch):
     monkeypatch.chdir(course := own_course(tmp_path / "course"))
     append(course / SUITE, SLOW_CASE)

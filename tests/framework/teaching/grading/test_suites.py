@@ -28,7 +28,7 @@ from tests.lectures.lecture02.checks import the_tables_come_to_rest
 from tests.lectures.lecture02.runs import build_runs as lecture2_runs
 from tests.windows_lacks import need_rust
 
-pytestmark = [pytest.mark.content, pytest.mark.usefixtures("by_name_only")]
+pytestmark = pytest.mark.usefixtures("by_name_only")
 HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", list_lectures_with_suites())
 
@@ -40,6 +40,7 @@ def all_pass(verdicts):
     assert wrong == [], told(wrong)
 
 
+@pytest.mark.slow
 def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
     with pytest.raises(UsageError, match="there are no tests: copy the folder"):
         load_cases(1, tmp_path)
@@ -48,6 +49,7 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
     """Slower tests grade the other reference solutions, both in a sandbox and on 200 seeds."""
@@ -69,6 +71,7 @@ class Dealt(Submission):
         return Submission.runs(replace(self, first=first), *names, **options)
 
 
+@pytest.mark.very_slow
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
     # Maekawa's algorithm may deadlock before anybody enters, so two runs can have nothing to check.
@@ -90,6 +93,7 @@ def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     assert [verdict.outcome for verdict in verdicts] == expected, told(verdicts)
 
 
+@pytest.mark.slow
 @each_lecture
 def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     classes = dict.fromkeys(case.algorithm for case in load_cases(lecture) if not case.given)
@@ -101,6 +105,7 @@ def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     assert [verdict.case.name for verdict in verdicts if verdict.points] == []
 
 
+@pytest.mark.slow
 def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path):
     text = (HERE / "originals" / "exercise2.py").read_text(encoding="utf-8")
     made = []
@@ -127,6 +132,7 @@ class RipCommunication(Device):
 """
 
 
+@pytest.mark.slow
 def test_a_flood_of_other_messages_is_not_blamed_on_tables(tmp_path):
     (tmp_path / "exercise2.py").write_text(FLOOD_WITHOUT_TABLES, encoding="utf-8")
     submission = Submission(2, tmp_path, algorithm="RipCommunication")
@@ -134,6 +140,7 @@ def test_a_flood_of_other_messages_is_not_blamed_on_tables(tmp_path):
     assert "no device has sent a table" in the_tables_come_to_rest(run).reason
 
 
+@pytest.mark.slow
 def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_redone():
     (case,) = (case for case in load_cases(2) if case.name == "the_tables_are_right")
     verdict = grade_case(case, Submission(2, SOLUTIONS, seeds=1, in_turns=True))
@@ -141,6 +148,7 @@ def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_
     assert "all_routes" not in verdict.looked_at
 
 
+@pytest.mark.very_slow
 def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
     task = """todo("FifoTOSEQMulticast: preserve each sender's order")"""
@@ -162,6 +170,7 @@ OTHER_STYLES = [
 ]
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("file", OTHER_STYLES, ids=str)
 def test_a_correct_solution_in_another_style_passes(file):
     lecture = int(re.findall(r"\d+", file.name)[0])
@@ -173,6 +182,7 @@ def test_a_correct_solution_in_another_style_passes(file):
     )
 
 
+@pytest.mark.very_slow
 def test_the_finished_bank_passes():
     (folder,) = BUILTIN_COURSE.spoiler_paths(13)
     all_pass(judging(13, folder, seeds=3, in_turns=True).grade_all())
@@ -222,6 +232,7 @@ def on_original(lecture, folder, change, seeds=2, about=(), source=HERE / "origi
     return [verdict for verdict in found if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("change", [str, in_calls])
 @pytest.mark.parametrize("lecture", ORIGINALS)
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
@@ -229,15 +240,18 @@ def test_a_right_solution_on_the_original_template_gets_all_points(lecture, chan
     all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
 
 
+@pytest.mark.very_slow
 def test_our_mapreduce_passes_the_original_tasks():
     grader = judging(9, SOLUTIONS, seeds=1, evidence=False, rests_on="original")
     all_pass([grader.grade(grader.cases["every_word_is_counted_once"])])
 
 
+@pytest.mark.slow
 def test_a_routing_table_may_be_private(tmp_path):
     all_pass(on_original(2, tmp_path, lambda text: re.sub(r"\b(routing_table)\b", r"_\1", text)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "outcome"),
     [("gives_up_after_one_try", Outcome.NOT_YET_IMPLEMENTED), ("waits_for_all", Outcome.FAILED)],
@@ -249,11 +263,13 @@ def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tm
     assert grade_case(case, submission).outcome is outcome
 
 
+@pytest.mark.slow
 def test_a_late_miner_starts_in_time_on_any_seed():
     made = judging(10, HERE / "originals", first=301, seeds=2, evidence=False)
     all_pass([made.grade(made.cases["a_longer_chain_is_taken"])])
 
 
+@pytest.mark.very_slow
 def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     takes = """        elif isinstance(ingoing, TransactionMessage):
             self.blockchain.add_new_transaction(ingoing.transaction)
@@ -275,6 +291,7 @@ def short_books(tmp_path, monkeypatch):
     monkeypatch.setattr("ex9data.unpack.ensure_books", lambda folder=books: ensure_books(folder))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_books")
 def test_unlisted_results_are_found_in_the_working_folder_of_a_sandbox(tmp_path, monkeypatch):
     monkeypatch.setattr("ex9data.files.PROJECT", tmp_path / "project")
@@ -287,6 +304,7 @@ def test_unlisted_results_are_found_in_the_working_folder_of_a_sandbox(tmp_path,
     all_pass([grade_case(case, Submission(9, tmp_path, seeds=1, evidence=False))])
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_books")
 def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
     """The original template splits books at spaces, and an instructor's books may have anything."""
@@ -298,6 +316,7 @@ def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
     all_pass([grade_case(case, submission)])
 
 
+@pytest.mark.very_slow
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "source", "variant"), VARIANTS)
 def test_a_variant_loses_the_points_of_its_mistake_only(lecture, source, variant, tmp_path):
@@ -353,6 +372,7 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     return found
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "lecture",
     [n for n in list_lectures_with_suites() if re.search('smaller["=]', text_of_suite(n))],
@@ -377,6 +397,7 @@ def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert missed == [], told(missed)
 
 
+@pytest.mark.very_slow
 @each_mutant
 def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     """On few seeds where these show it, else on all that a submission gets."""
@@ -405,12 +426,14 @@ ALLOWED_IN_ORIGINAL = (
 )
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("mutant", SHORTCUTS, ids=str)
 def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
     made = judging(mutant.lecture, mutant.write(tmp_path), evidence=False, until_failure=True)
     loses_half(mutant, made)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     "mutant",
     [
@@ -425,6 +448,7 @@ def test_a_shortcut_earns_at_most_half_of_the_original_task(mutant, tmp_path):
     loses_half(mutant, judging_as_original(mutant.lecture, mutant.write(tmp_path)))
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("mutant", "source"),
     [
@@ -464,6 +488,7 @@ def loses_half(mutant, made):
     assert lost >= half, told(made.known_verdicts.values())
 
 
+@pytest.mark.slow
 def test_a_seed_is_written_in_the_place_of_the_one_before(tmp_path):
     shutil.copytree(MUTANTS / "lecture1", tmp_path / "lecture1")
     before = list(load_mutants(1, tmp_path))

@@ -126,7 +126,7 @@ def test_a_lecture_without_an_original_refuses_that_template():
     assert "only one template" in refusal("grade", "--lecture", 13, "--template", "original")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path, snapshot):
     (tmp_path / "class" / "anna").mkdir(parents=True)
     shutil.copy(ORIGINALS / "exercise7.py", tmp_path / "class" / "anna")

@@ -6,7 +6,7 @@ from tests.framework.command_line import command
 from tests.framework.teaching.grading.test_points_of_lecture21 import ALL_POINTS, required_points
 from tests.framework.teaching.grading.test_points_of_lectures_8_to_11 import edited
 
-pytestmark = [pytest.mark.content, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 def overriding(methods):
@@ -173,6 +173,7 @@ def variant(request, tmp_path):
     return edited(21, tmp_path, VARIANTS[request.param])
 
 
+@pytest.mark.very_slow
 def test_variant_earns_all_points(variant):
     assert required_points(variant) == ALL_POINTS
 

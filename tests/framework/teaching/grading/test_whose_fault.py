@@ -88,7 +88,7 @@ def test_a_field_that_the_grader_cannot_read_is_the_submissions_matter(tmp_path)
     assert "your program has a value that the grader cannot read" in told(verdicts)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture, tmp_path):
     value = VALUES[lecture % len(VALUES)]
@@ -96,7 +96,7 @@ def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture
     assert {verdict.outcome for verdict in verdicts}.isdisjoint(OURS), told(verdicts)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_so_it_is_in_a_class_and_in_a_handout_without_solutions(tmp_path):
     without_bonus = pasted("exercise8").partition("@dataclass\nclass MetadataMessage")[0]
     text = without_bonus + DAMAGED_FIELD.format(name="chunkhandle", value="[]")

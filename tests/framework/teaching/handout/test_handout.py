@@ -29,7 +29,6 @@ from tests.framework.teaching.handout.courses import (
 )
 
 RUNNER = "exercise_runner.py"
-slow = pytest.mark.slow
 
 
 @pytest.fixture
@@ -42,7 +41,7 @@ def out(tmp_path):
     return tmp_path / "out"
 
 
-@slow
+@pytest.mark.very_slow
 def test_nothing_goes_out_that_nobody_has_named(course, out):
     notes = ("notes.md", "exercises/old.py", "docs/lectures/pictures/answer.svg", "data/key.csv")
     for name in (*notes, "lectures/lecture43_ring/draft.py", "tests/lectures/draft.py"):
@@ -56,7 +55,7 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
     assert dead_links(out) == []
 
 
-@slow
+@pytest.mark.slow
 def test_students_get_only_their_own_pages_about_their_own_lectures():
     files = collect_student_files([0, 1]).contents
     guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites")
@@ -68,14 +67,14 @@ def test_students_get_only_their_own_pages_about_their_own_lectures():
     assert headings == ["For any program", "Lecture 0", "Lecture 1"]
 
 
-@slow
+@pytest.mark.slow
 def test_a_property_that_an_earlier_lecture_describes_is_described_in_the_handout():
     page = collect_student_files([7]).contents["docs/reference/properties.md"].decode()
     assert "[`leader_known`](#lecture-4)" in page
     assert re.findall(r"(?m)^## (.*)", page) == ["For any program", "Lecture 4", "Lecture 7"]
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_reference_page_goes_out_if_a_lecture_links_to_it(course, out):
     text = "[Scripts](../reference/api/scripts.md)"
     append(course / "docs/lectures/42.md", f"\n{text}\n")
@@ -85,7 +84,7 @@ def test_a_reference_page_goes_out_if_a_lecture_links_to_it(course, out):
     assert dead_links(out) == []
 
 
-@slow
+@pytest.mark.very_slow
 def test_an_update_withdraws_a_page_unless_the_student_has_written_in_it(out, tmp_path):
     untouched, annotated = "docs/reference/compatibility.md", "docs/reference/formats.md"
     files = collect_student_files([0]).contents | {untouched: b"# A\n", annotated: b"# B\n"}
@@ -101,7 +100,7 @@ def test_an_update_withdraws_a_page_unless_the_student_has_written_in_it(out, tm
     assert "## Lecture 1\n" in (earlier / "docs/reference/properties.md").read_text("utf-8")
 
 
-@slow
+@pytest.mark.very_slow
 def test_the_files_of_a_desktop_are_not_handed_out_and_not_in_the_way(course, out):
     out.mkdir()
     add_clutter(out)
@@ -111,7 +110,7 @@ def test_the_files_of_a_desktop_are_not_handed_out_and_not_in_the_way(course, ou
     assert clutter == {".DS_Store", "Thumbs.db", "Desktop.ini"}
 
 
-@slow
+@pytest.mark.very_slow
 def test_an_outside_course_runs_and_grades_in_its_handout(out):
     hand_out(out, "--course", OWN_COURSE)
     commands = re.findall(rf"`python3 ({RUNNER} .*)`", (out / "README.md").read_text("utf-8"))
@@ -124,7 +123,7 @@ def test_an_outside_course_runs_and_grades_in_its_handout(out):
     assert "1 passed" in typed_in(out, "-m", "pytest", "tests/lectures", "--lecture", 43)
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 @pytest.mark.parametrize("lecture", [1, 9, 12, 13, 15])
 def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture, out):
     hand_out(out, "--lectures", lecture)
@@ -139,7 +138,7 @@ def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture,
     assert set(report["counts"]) == {"passed"}
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_handout_grades_a_file_on_the_original_template_by_our_tasks(out):
     hand_out(out, "--lectures", 9)
     originals = ("--exercises", ROOT / "tests/framework/teaching/grading/originals")
@@ -147,7 +146,7 @@ def test_a_handout_grades_a_file_on_the_original_template_by_our_tasks(out):
     assert "whose tasks do not count here" in " ".join(graded.split())
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, out):
     assert (
         command("new", "--lecture", 2, "Mine", "--course", own_course(tmp_path / "c")).status == 0
@@ -160,14 +159,14 @@ def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, 
     assert not (out / "docs/lectures/pictures/run-02.svg").exists()
 
 
-@slow
+@pytest.mark.slow
 def test_a_template_that_was_solved_in_place_is_refused(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
     assert "earns 3 of the 3 points of lecture 42" in refusal("handout", out, "--course", course)
     assert not out.exists()
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(("declared", "status"), [(2, 2), (3, 0)])
 def test_a_template_may_earn_the_points_that_its_lecture_declares(declared, status, course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
@@ -176,7 +175,7 @@ def test_a_template_may_earn_the_points_that_its_lecture_declares(declared, stat
     assert command("handout", out, "--course", course, "--lectures", 42).status == status
 
 
-@slow
+@pytest.mark.slow
 def test_a_solved_copy_among_the_data_is_refused(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/data_mine.py")
     append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("*/data_*",))')
@@ -188,14 +187,14 @@ def test_a_template_of_a_withheld_lecture_is_refused(course, out):
     assert "add 44 to --lectures" in refusal("handout", out, "--course", course, "--lectures", 42)
 
 
-@slow
+@pytest.mark.slow
 def test_a_template_that_solves_a_later_lecture_is_refused(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/exercise44.py")
     told = refusal("handout", out, "--course", course, "--lectures", 44)
     assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in told
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_declared_algorithm_may_be_the_bonus_task_of_another_lecture(out):
     assert "already earns" not in hand_out(out, "--lectures", 4)
 
@@ -210,7 +209,7 @@ def test_what_only_looks_like_a_link_or_a_picture_is_not_mistaken(course):
     assert "answers.md, which is not handed out" in link
 
 
-@slow
+@pytest.mark.slow
 def test_the_data_and_helpers_of_other_suites_are_not_missed():
     files, _ = collect_student_files([0, 1])
     assert list(find_missing_files([0, 1], files)) == []
@@ -227,7 +226,7 @@ def test_a_missing_picture_and_a_run_that_does_not_play_are_named(course, out):
     assert "watch.toml" in run
 
 
-@slow
+@pytest.mark.very_slow
 def test_no_pattern_of_data_hands_out_a_solution(course, out):
     append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("tests/*/*42*",))')
     assert "is never handed out" in hand_out(out, "--course", course)
@@ -241,7 +240,7 @@ def test_a_template_that_imports_a_solution_is_refused(course, out):
     assert not out.exists()
 
 
-@slow
+@pytest.mark.slow
 def test_no_pattern_of_data_hands_out_grades_or_keys(course):
     private = ("grades.csv", "sheet-filled.csv", "grades.results/a.csv", "keys/device-0.secret")
     for name in (*private, "data/grades.csv"):
@@ -282,7 +281,7 @@ def with_original(tmp_path):
     return tmp_path / "mixed"
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(("lecture", "template"), [(6, "original"), (9, "ours")])
 def test_a_handout_declares_the_template_that_it_has(lecture, template, with_original):
     with using_course(with_original):
@@ -290,7 +289,7 @@ def test_a_handout_declares_the_template_that_it_has(lecture, template, with_ori
     assert f'template = "{template}"' in settings
 
 
-@slow
+@pytest.mark.slow
 def test_mixed_templates_need_a_declaration(with_original, out):
     assert 'write template = "ours"' in refusal("handout", out, "--course", with_original)
 
@@ -298,7 +297,7 @@ def test_mixed_templates_need_a_declaration(with_original, out):
 # -- the folder
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("lost_file", ["README.md", "course.toml", ".given.json"])
 def test_a_rerun_keeps_the_lectures_of_the_folder(lost_file, out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", "0,44")
@@ -308,7 +307,7 @@ def test_a_rerun_keeps_the_lectures_of_the_folder(lost_file, out):
     assert files_in(out).keys() == names
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("options", [[], ["--with-hidden-cases"]])
 def test_lectures_are_added_to_those_of_the_folder(options, out):
     hand_out(out, "--lectures", 1, *options)
@@ -317,20 +316,20 @@ def test_lectures_are_added_to_those_of_the_folder(options, out):
     assert files_in(out).keys() > {*names, "docs/lectures/07.md"}
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_rerun_with_another_course_is_refused(out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", "0,44")
     assert "the folder has lecture 44" in refusal("handout", out)
 
 
-@slow
+@pytest.mark.very_slow
 def test_code_that_was_edited_in_the_handout_is_refused(out):
     hand_out(out, "--lectures", 1)
     shutil.copy(ROOT / "tests/solutions/exercise1.py", out / "exercises")
     assert "students would get the edits" in refusal("handout", out)
 
 
-@slow
+@pytest.mark.very_slow
 def test_an_unlisted_file_of_a_later_lecture_is_refused(out):
     hand_out(out, "--lectures", 0)
     append(out / "docs/lectures/06.md", "Left behind")
@@ -351,7 +350,7 @@ write_handout(folder, {WEEK_2}, plan_changes(folder, {WEEK_2}))
 """
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize("step", range(10))
 def test_a_killed_update_is_undone_by_the_next(step, out):
     write_handout(out, WEEK_1, plan_changes(out, WEEK_1))
@@ -372,7 +371,7 @@ def test_a_full_disk_or_ctrl_c_leaves_the_earlier_handout(mishap, out, monkeypat
     assert files_in(out) == before
 
 
-@slow
+@pytest.mark.very_slow
 def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
     append(out / ".git/HEAD", "mine")
     hand_out(out, "--course", OWN_COURSE, "--lectures", "43-50")
@@ -387,7 +386,7 @@ def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
         assert files[name].endswith(b"mine")
 
 
-@slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("name", ["exercises/exercise44.py", "exercises/demo.py", "course.toml"])
 def test_nothing_is_written_where_work_would_be_lost(name, out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
@@ -398,7 +397,7 @@ def test_nothing_is_written_where_work_would_be_lost(name, out):
     assert files_in(out) == before
 
 
-@slow
+@pytest.mark.slow
 def test_nothing_is_written_through_a_link(tmp_path, out):
     out.mkdir()
     (tmp_path / "elsewhere").mkdir()
@@ -406,7 +405,7 @@ def test_nothing_is_written_through_a_link(tmp_path, out):
     assert "would be lost" in refusal("handout", out, "--lectures", 0)
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", 42)
     mine = shutil.copytree(out, tmp_path / "mine")

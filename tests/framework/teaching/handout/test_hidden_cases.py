@@ -18,7 +18,6 @@ from tests.framework.teaching.handout.courses import (
 )
 
 GRADE = ("grade", "--lecture", 42, "--seeds", 1)
-slow = pytest.mark.slow
 ONE_HIDDEN = str(HiddenCases(cases=1, points=4))
 
 
@@ -64,7 +63,7 @@ def test_the_instructor_counts_them(course, tmp_path, snapshot):
     assert line == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_handout_has_nothing_that_only_they_use(course, tmp_path):
     hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
     files = files_in(tmp_path / "out")
@@ -88,7 +87,7 @@ def test_a_helper_package_goes_out_without_the_modules_that_only_they_import(cou
     assert not any(package in warning for warning in warnings)
 
 
-@slow
+@pytest.mark.slow
 def test_a_module_that_goes_out_for_other_code_is_refused(course, tmp_path):
     append(course / "exercises/exercise44.py", "import lectures.secret_sizes\n")
     assert "SECRET_SIZES" in refusal("handout", tmp_path / "out", "--course", course)
@@ -106,7 +105,7 @@ def share_sizes(course, imports, hidden_value, lecture=42):
     append(suite, f'{imports}\n@case("Largest", hidden=True)\n{hidden}')
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("imports", "value", "lecture"),
     [
@@ -122,7 +121,7 @@ def test_a_secret_in_a_shared_module_is_refused(imports, value, lecture, course,
     assert ("tests/lectures/sizes.py" in told, "EXAM" in told) == (True, True)
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("module", "name"), [("tests.lectures.sizes", "BASE"), ("tests.lectures.sizes", "USUAL")]
 )
@@ -132,14 +131,14 @@ def test_a_hidden_case_may_import_what_students_need_too(module, name, course):
         assert "tests/lectures/sizes.py" in collect_student_files([42]).contents
 
 
-@slow
+@pytest.mark.slow
 def test_a_hidden_case_in_a_comment_is_refused(tmp_path, snapshot):
     course = own_course(tmp_path / "course")
     append(course / SUITE, '# @case("Largest",\n#   hidden=True)\n')
     assert refusal("handout", tmp_path / "out", "--course", course) == snapshot
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_student_is_told_how_many_there_are(course, tmp_path, snapshot):
     hand_out(tmp_path / "out", "--course", course)
     printed = typed_in(tmp_path / "out", "exercise_runner.py", *GRADE, *solved(course))
@@ -149,7 +148,7 @@ def test_a_student_is_told_how_many_there_are(course, tmp_path, snapshot):
     assert ONE_HIDDEN in printed
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_handout_without_them_refuses_to_grade_a_class(course, tmp_path):
     hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
     append(tmp_path / "class/ada/exercise42.py", "")
@@ -158,7 +157,7 @@ def test_a_handout_without_them_refuses_to_grade_a_class(course, tmp_path):
     assert not (tmp_path / "grades.csv").exists()
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_suite_may_have_hidden_cases_only(course, tmp_path, snapshot):
     suite = course / "tests/lectures/test_lecture43.py"
     suite.write_text(suite.read_text("utf-8").replace('"Greeter"', '"Greeter", hidden=True'))
@@ -195,7 +194,7 @@ for name in ("test_open", "test_closed"):
     assert refuse_handout().replace(str(course / SUITE), SUITE) == snapshot
 
 
-@slow
+@pytest.mark.very_slow
 def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path, snapshot):
     hand_out(tmp_path / "grader", "--course", course, "--with-hidden-cases")
     files = {form: tmp_path / form for form in ("gradescope", "classroom", "classroom50")}
@@ -216,20 +215,20 @@ def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path, 
         assert "secret" not in file.read_text("utf-8")
 
 
-@slow
+@pytest.mark.very_slow
 def test_they_are_not_written_over_a_copy_for_students(course, tmp_path, refuse_handout, snapshot):
     hand_out(tmp_path / "out", "--course", course)
     (tmp_path / "out/README.md").unlink()
     assert refuse_handout("--with-hidden-cases") == snapshot
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_rerun_does_not_take_them_from_a_grader(course, tmp_path, refuse_handout, snapshot):
     hand_out(tmp_path / "out", "--course", course, "--with-hidden-cases")
     assert refuse_handout() == snapshot
 
 
-@slow
+@pytest.mark.very_slow
 def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, tmp_path):
     hand_out(tmp_path / "project", "--course", course)
     grade = (tmp_path / "project/exercise_runner.py", *GRADE, "--exercises", "exercises")
@@ -286,7 +285,7 @@ class Largest(Largest):
     )
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "lecture", "top"),
     [(READ_EXAM, 42, ""), (READ_EXAM, 43, ""), ("assert EXAM", 42, f"EXAM = {READ_EXAM}")],
@@ -299,7 +298,7 @@ def test_data_that_only_they_read_is_refused(body, lecture, top, course, tmp_pat
     assert not (tmp_path / "out").exists()
 
 
-@slow
+@pytest.mark.slow
 def test_data_that_a_program_reads_only_in_them_is_refused(course, refuse_handout, snapshot):
     add_data(course, "submission.runs(devices=(7,), seeds=1).first_run()")
     read_in_solution(course, "self.number_of_devices == 7")
@@ -308,7 +307,7 @@ def test_data_that_a_program_reads_only_in_them_is_refused(course, refuse_handou
     assert told == snapshot
 
 
-@slow
+@pytest.mark.slow
 @pytest.mark.parametrize("has_visible_cases", [True, False])
 def test_data_that_every_run_reads_is_handed_out(has_visible_cases, course):
     if not has_visible_cases:

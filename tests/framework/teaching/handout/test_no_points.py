@@ -31,12 +31,12 @@ from tests.framework.teaching.handout.courses import (
 from tests.untouched import find_changed_exercises
 
 pytestmark = [
-    pytest.mark.content,
+    pytest.mark.slow,
     pytest.mark.skipif(bool(find_changed_exercises()), reason="exercises are solved"),
 ]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
-PARTS = 4
+PARTS = 8
 """The programs are divided among this many tests."""
 TEMPLATES = {
     f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture
@@ -124,6 +124,7 @@ def given(handout, tmp_path_factory):
     return with_devices(sorted(sources), folder)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("part", range(PARTS))
 def test_no_example_or_module_in_a_handout_or_on_a_site_earns_a_point(given, part):
     others = [(name, file) for name, file in given if name not in TEMPLATES]
@@ -138,6 +139,7 @@ def test_the_template_of_a_lecture_earns_no_point(given, lecture):
     assert list(earned(own, [lecture])) == []
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_no_template_of_another_lecture_earns_a_point(given, lecture):
     others = [(name, file) for name, file in given if TEMPLATES.get(name, lecture) != lecture]
@@ -150,6 +152,7 @@ def test_the_bully_of_lecture_4_earns_nothing_in_lecture_7():
     assert list(earned([(file.name, file)], [7])) == []
 
 
+@pytest.mark.very_slow
 def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
     (finished,) = BUILTIN_COURSE.spoiler_paths(13)
     copy = shutil.copytree(handout, tmp_path / "copy")

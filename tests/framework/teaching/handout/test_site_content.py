@@ -245,7 +245,7 @@ def test_the_player_has_the_kinds_of_events(files):
     assert encode_json_for_html(PLAYER_EVENT_KINDS) in files["player.html"].decode()
 
 
-@pytest.mark.content
+@pytest.mark.very_slow
 def test_our_texts_have_a_task_for_every_point_and_a_captioned_run(tmp_path):
     files = site_of(tmp_path)
     for lecture in lectures_of_site(files):

@@ -47,7 +47,7 @@ def test_streams_form_one_archive(tmp_path, compressed):
         assert {name: archive.read(name) for name in FIRST_WEEK} == FIRST_WEEK
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_unchanged_parts_are_not_compressed_again(tmp_path, compressed):
     publish(FIRST_WEEK, tmp_path / "site")
     compressed.clear()
@@ -58,7 +58,7 @@ def test_unchanged_parts_are_not_compressed_again(tmp_path, compressed):
     assert b"a long book" not in contents
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_withdrawn_lecture_leaves_no_trace(tmp_path, compressed):
     publish(SECOND_WEEK, tmp_path / "site")
     assert publish(FIRST_WEEK, tmp_path / "site") == publish(FIRST_WEEK, tmp_path / "fresh")

@@ -70,6 +70,7 @@ def test_the_example_lecture_gets_no_warning(course, monkeypatch):
     assert check(course, lecture=50) == ""
 
 
+@pytest.mark.very_slow
 def test_a_missing_solution_gets_one_line_and_the_handout_is_written(course, tmp_path):
     (course / SOLUTION).unlink()
     status, _, warnings = command("handout", tmp_path / "out", "--course", course, "--lectures", 43)
@@ -93,6 +94,7 @@ def test_a_suite_that_fails_its_solution_is_not_published(course, tmp_path, hand
     assert not (tmp_path / "out").exists()
 
 
+@pytest.mark.very_slow
 def test_an_unwritten_solution_is_only_named(course, tmp_path):
     (course / SOLUTION).write_bytes((course / "exercises/exercise43.py").read_bytes())
     status, _, warnings = command("handout", tmp_path / "out", "--course", course, "--lectures", 43)
@@ -243,6 +245,7 @@ def test_a_case_of_provided_code_needs_no_mutant(course):
     assert check(course, options="given=True") == ""
 
 
+@pytest.mark.very_slow
 def test_a_copied_suite_needs_mutants_only_for_its_new_cases(course):
     (course / "course.toml").unlink()
     assert check(course, lecture=1) == ""

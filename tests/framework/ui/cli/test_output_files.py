@@ -102,7 +102,7 @@ def test_an_output_does_not_replace_an_input(recording):
     assert "named twice" in refusal("export", file, "--to", file.absolute())
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_stress_shrinks_a_recording_in_place():
     command("stress", *PING, "--faults", "loss", "--jobs", 1, "--record", "run.jsonl")
     assert command("stress", "--replay", "run.jsonl", "--record", "run.jsonl").status == 1

@@ -71,13 +71,13 @@ def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
     assert b'template = "ours"' in files["course.toml"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_rerun_keeps_the_lectures_of_the_site(written):
     names = written("--lectures", 0).keys()
     assert written().keys() == names
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_lectures_are_added_to_those_of_the_site(written):
     written("--lectures", 1)
     course = json.loads(written("--lectures", 7)["course.json"])
@@ -106,7 +106,7 @@ def test_ctrl_c_leaves_the_earlier_site(tmp_path, monkeypatch):
     assert files_in(tmp_path) == before
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_site_keeps_a_copy_of_its_own_templates_to_recognize_provided_code(written):
     files = written("--lectures", 0)
     templates = decode_manifest(files[TEMPLATE_MANIFEST], TEMPLATE_MANIFEST, remedy="").files
@@ -114,7 +114,7 @@ def test_a_site_keeps_a_copy_of_its_own_templates_to_recognize_provided_code(wri
     assert "exercises/exercise2.py" not in templates
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_path):
     files = written()
     course = json.loads(files["course.json"])
@@ -125,7 +125,7 @@ def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_pat
     assert {"emulators/Device.py", "exercises/exercise1.py", "ex9data/books.zip"} <= set(files)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(written, tmp_path):
     files = written("--course", own_course(tmp_path / "own", hidden=True), "--lectures", "42-44")
     course = json.loads(files["course.json"])
@@ -134,7 +134,7 @@ def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(wri
     assert [name for name in files if b"secret_judgement" in files[name]] == []
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp_path):
     assert "pictures/docs/lectures/pictures/run-01.svg" in written("--lectures", "0,1")
     (tmp_path / "site" / "CNAME").write_text("mine")
@@ -145,14 +145,14 @@ def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp
     assert files["CNAME"] == b"mine"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_mistake_in_the_controls_of_a_lecture_is_one_line(tmp_path):
     course = own_course(tmp_path / "own")
     (course / "lectures/lecture43_ring/site.toml").write_text("[[field]]\nlabel = 3")
     assert "site.toml: Expected `str`" in refusal("site", tmp_path / "site", "--course", course)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_writing_over_a_site_of_the_release_removes_only_what_was_its_own(written, tmp_path):
     obsolete = ["example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/lectures/old.svg"]
     own = ["CNAME", "slides/1.html", "pictures/teacher.png"]

@@ -236,7 +236,7 @@ def test_a_failing_seed_and_its_recording_are_shrunk():
         assert re.fullmatch(r"Broken: .* messages and a duplicate\.", last(answer))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_run_is_shrunk_although_some_variants_do_not_allow_an_action_of_its_user(monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("goto 12\nheal\ngoto 13\nswap\n"))
     solutions = ("--exercises", ROOT / "tests/solutions")
@@ -245,7 +245,7 @@ def test_a_run_is_shrunk_although_some_variants_do_not_allow_an_action_of_its_us
     assert command("stress", "--replay", "run.jsonl", *solutions).status == 1
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_recording_of_explore_is_followed():
     command("explore", *RUN, "Toggling", "--duplicates", 1, *CHECK, "--save", "found.jsonl")
     answer = command("stress", *RUN[:2], *CHECK, "--replay", "found.jsonl")
@@ -379,7 +379,7 @@ def test_the_answer_is_the_same_with_any_number_of_processes(words, workers):
     assert None not in [worker.poll() for worker in workers]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_runs_within_a_budget_are_those_of_their_number(workers):
     words = "StableBallot --faults loss,delay --json"
     answer = json.loads(stress(words, "--jobs", 2, "--budget", 1).out)
@@ -396,7 +396,7 @@ def test_workers_that_cannot_start_change_nothing(workers, monkeypatch):
     assert 9 in [worker.returncode for worker in workers]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_gives_the_same_answer_and_needs_no_files(folder, monkeypatch):
     distributed = pytest.importorskip("distributed")

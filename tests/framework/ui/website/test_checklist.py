@@ -335,7 +335,7 @@ def check_steps(exercises, steps):
     return check("your_steps_break_hasty", lecture=4)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_longest_counterexample_is_shown_whole_with_its_violation(exercises):
     steps = [("ask", 1), ("ask", 0)] * 11
     steps += [("hold", 1, 2), ("ask", 1), ("ask", 0), ("hold", 0, 2), ("ask", 2), ("ask", 1)]

@@ -15,7 +15,8 @@ from tests.framework.ui.window.accessibility import (
     Accessible,
     name_changes,
 )
-from tests.framework.ui.window.window_helpers import go_to, numbers_in, resize, settled, wait
+from tests.framework.ui.window.window_helpers import go_to, resize, settled, wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 SHIFT = Qt.KeyboardModifier.ShiftModifier
@@ -161,7 +162,7 @@ def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(s
     assert objects[SLIDER, shown.footer.slider.accessibleName()].value == "3"
     step = Accessible.of(shown.headline)
     description = step.description.replace(shown.headline.text, "HEADLINE")
-    assert ("HEADLINE" in description, numbers_in(description)) == (True, [3])
+    assert ("HEADLINE" in description, list_numbers(description)) == (True, [3])
     assert (step.name, description) == snapshot
 
 
@@ -172,7 +173,7 @@ def test_a_new_step_and_a_refusal_are_reported_for_the_control_with_the_focus(sh
         type_key(shown, Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
     step, refusal = names
     step = step.replace(shown.headline.text, "HEADLINE")
-    assert ("HEADLINE" in step, numbers_in(step)) == (True, [4])
+    assert ("HEADLINE" in step, list_numbers(step)) == (True, [4])
     type_key(shown, Key.Key_F6)
     own_name = Accessible.of(shown.network).name
     assert own_name != refusal

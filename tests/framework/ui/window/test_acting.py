@@ -25,12 +25,12 @@ from tests.framework.ui.window.mouse_gestures import (
 from tests.framework.ui.window.window_helpers import (
     SOLUTIONS,
     go_to,
-    numbers_in,
     press,
     settled,
     show_network,
     window,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 
@@ -95,7 +95,7 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter, snapshot):
     type_in(counter, form, "7")
     assert QApplication.activeModalWidget() is None
     request = counter.session.snapshot.undo_description
-    assert numbers_in(request) == [1, 7]
+    assert list_numbers(request) == [1, 7]
     assert request == snapshot(name="request")
 
 
@@ -244,7 +244,7 @@ def test_one_click_continues_a_healed_scene_live(app, snapshot):
     assert shown.session.snapshot.position == 95
     press(shown, Key.Key_Return)
     result = to_plain_text(shown.session.snapshot.step.sentence)
-    assert numbers_in(result) == [5, 5, 6]
+    assert list_numbers(result) == [5, 5, 6]
     assert result == snapshot(name="result")
 
 

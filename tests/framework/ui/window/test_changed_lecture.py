@@ -8,7 +8,8 @@ from emulators.ui.window.start.start_window import StartWindow
 from emulators.ui.window.start.student_work import LectureScore, ResultOrigin
 from tests.framework.ui.checklists.small_course import write_course
 from tests.framework.ui.window.test_checks_on_saving import enter
-from tests.framework.ui.window.window_helpers import numbers_in, wait
+from tests.framework.ui.window.window_helpers import wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 DECLARATION = """from emulators.api.lectures import Lecture
 from lectures.lecture42_telling import limits
@@ -101,7 +102,7 @@ def test_the_window_notices_a_new_mistake_by_itself(desk, course, name):
     append(course / name, "(")
     wait(lambda: shows_stale_score(desk))
     last_line = len((course / name).read_text("utf-8").splitlines())
-    assert last_line in numbers_in(desk.page.note.text())
+    assert last_line in list_numbers(desk.page.note.text())
 
 
 @pytest.mark.slow
@@ -114,7 +115,7 @@ def test_a_result_is_stale_if_the_lecture_changed_during_its_check(desk, course)
     assert work.is_stale("two")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_check_uses_the_lecture_as_it_is_now(desk, course):
     marker = course / "imported"
     append(course / SUITE_FILE, f"{NEW_CASE}\nopen({str(marker)!r}, 'w').close()\n")

@@ -31,7 +31,8 @@ from emulators.views.explanation.answer import Why, WhyLine, WhyStep
 from tests.framework.command_line import command
 from tests.framework.ui.checklists.small_course import RIGHT, WRONG, write_course
 from tests.framework.ui.window.test_start_window import when_shown
-from tests.framework.ui.window.window_helpers import Heard, names_line, numbers_in, wait
+from tests.framework.ui.window.window_helpers import Heard, names_line, wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 @pytest.fixture
@@ -241,7 +242,7 @@ def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
     why = Why(steps=(WhyStep("It starts.", step=7),))
     card = desk.page.summary
     card.show_content(CardContent("", explanation=Explanation(why, recording)), desk.theme)
-    assert 7 in numbers_in(card.body.toPlainText())
+    assert 7 in list_numbers(card.body.toPlainText())
     assert ("href" in card.body.toHtml()) == bool(recording)
 
 
@@ -268,7 +269,7 @@ def test_devices_can_be_typed_and_deleted(desk):
     assert "--devices" not in desk.build_arguments()
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_time_from_saving_to_a_verdict_is_measured(desk):
     assert time_first_verdict(desk) > 0
     assert desk.work.get_result("two").state == "passed"
@@ -394,7 +395,7 @@ def wait_for_progress(view):
 
     def shows_progress():
         texts = [update.text for update in updates.values if isinstance(update, ProgressUpdate)]
-        return any(numbers_in(text) and text in view.card.title.text() for text in texts)
+        return any(list_numbers(text) and text in view.card.title.text() for text in texts)
 
     wait(shows_progress)
 
@@ -416,7 +417,7 @@ def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
     wait_for_progress(view)
     view.stop_button.click()
     wait(lambda: view.status is not None)
-    assert numbers_in(view.card.body.toPlainText())
+    assert list_numbers(view.card.body.toPlainText())
 
 
 @pytest.mark.slow

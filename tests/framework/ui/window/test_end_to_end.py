@@ -21,9 +21,9 @@ import pytest
 
 from emulators.ui.window.widgets.user_settings import SETTINGS_VARIABLE
 from tests.framework.command_line import ROOT
-from tests.framework.ui.window.window_helpers import numbers_in
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.very_slow
 PATIENCE = 30.0
 START = "^Exercise Runner$"
 RUN = "4.*SuzukiKasami"
@@ -169,7 +169,7 @@ def person(tmp_path):
 
 def test_from_the_start_window_through_a_run(person):
     window = person.begin()
-    assert numbers_in(person.do("getwindowname", window))[:2] == [4, 5]  # lecture and devices
+    assert list_numbers(person.do("getwindowname", window))[:2] == [4, 5]  # lecture and devices
     process = int(person.do("getwindowpid", window))
     assert process != person.program.pid
 

@@ -6,7 +6,8 @@ from PyQt6.QtTest import QTest
 
 from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.search.explore.race import A_COMES_FIRST, FAILS, HANGS, HARMLESS
-from tests.framework.ui.window.window_helpers import Heard, go_to, numbers_in, settled, wait
+from tests.framework.ui.window.window_helpers import Heard, go_to, settled, wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 TWO_DEVICES = {"devices": 2, "synchronous": False}
 ENDLESS = HARMLESS.replace("range(2)", "range(10**9)").replace(
@@ -47,7 +48,7 @@ def test_a_counterexample_opens_as_a_branch_and_is_explained(opened, source, che
     assert window.session.snapshot.branches[-1].fork_step == 2
     assert window.session.snapshot.step.failure.title == title
     assert window.questions.answer.why.lines
-    assert numbers_in(window.banner.text)[0] == 2  # the step from which it has searched
+    assert list_numbers(window.banner.text)[0] == 2  # the step from which it has searched
 
 
 @pytest.mark.slow

@@ -8,12 +8,12 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     go_to,
-    numbers_in,
     press,
     sending,
     settled,
     wait,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 
@@ -28,7 +28,7 @@ def test_a_broadcast_is_one_step_while_the_switch_is_on(opened, snapshot):
     press(shown, Key.Key_B)
     assert shown.session.snapshot.position == 0
     press(shown, Key.Key_K, Key.Key_Space)
-    assert (shown.session.snapshot.position, numbers_in(shown.headline.text)) == (1, [0, 1])
+    assert (shown.session.snapshot.position, list_numbers(shown.headline.text)) == (1, [0, 1])
 
 
 @pytest.mark.slow
@@ -59,7 +59,7 @@ def test_next_change_goes_to_a_changed_mark_and_says_when_there_is_none(opened, 
     press(shown, Key.Key_C, Key.Key_C)
     last = shown.session.snapshot.position
     press(shown, Key.Key_C)
-    assert numbers_in(shown.banner.text) == [last]
+    assert list_numbers(shown.banner.text) == [last]
     assert shown.banner.text == snapshot
     shown.actions_table["change-back"].trigger()
     settled(shown.session)

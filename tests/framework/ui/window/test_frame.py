@@ -10,12 +10,12 @@ from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.ui.window.window_helpers import (
     TALK,
     go_to,
-    numbers_in,
     press,
     resize,
     settled,
     window,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 NESTED = TALK.replace(
     "self.heard = 0",
@@ -59,7 +59,7 @@ def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened
     go_to(shown, 5)
     state = shown.inspector.state
     (count,) = (lines(state)[row] for row in state.marked if lines(state)[row].startswith("count"))
-    assert numbers_in(count) == [1, 0]
+    assert list_numbers(count) == [1, 0]
     assert "▾ memory Memory" in lines(state)
     assert is_in_view(state, lines(state).index(count))
     state.anchorClicked.emit(QUrl(str(lines(state).index("▾ memory Memory"))))

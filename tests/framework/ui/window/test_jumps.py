@@ -4,7 +4,8 @@ import pytest
 
 from emulators.ui.window.model import navigation
 from emulators.views.visualization.narration import step_builder
-from tests.framework.ui.window.window_helpers import TALK, Heard, numbers_in, settled, wait
+from tests.framework.ui.window.window_helpers import TALK, Heard, settled, wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 LONG_TALK = TALK.replace("range(5)", "range(40)")
 ENDLESS_TALK = TALK.replace("range(5)", "range(10**9)")
@@ -71,7 +72,7 @@ def test_the_slider_follows_a_jump_and_pause_shows_where_it_has_come(opened):
     footer = shown.footer
     session.request("finish")
     wait(lambda: footer.slider.value() >= 100, session.progressed)
-    assert numbers_in(footer.label.text()) == [footer.slider.value()]
+    assert list_numbers(footer.label.text()) == [footer.slider.value()]
     assert session.snapshot.position == 0
     session.pause()
     settled(session)

@@ -42,7 +42,7 @@ def type_in(shown, *keys):
         settled(shown.session)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_space_and_a_clicker_step_and_enter_finishes(shown):
     seen = 0
     for widget in each_focus(shown):
@@ -54,7 +54,7 @@ def test_space_and_a_clicker_step_and_enter_finishes(shown):
     assert seen > len(shown.panels.panels)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_tab_and_s_pick_and_e_swaps(shown):
     for widget in each_focus(shown):
         was_async = "async" in shown.session.snapshot.about

@@ -21,12 +21,12 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     go_to,
-    numbers_in,
     sending,
     settled,
     window,
 )
 from tests.framework.views.visualization.networks import defects_of, texts
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 def laid_out(shown, size=None):
@@ -117,7 +117,7 @@ def test_a_long_list_is_only_counted_in_the_table(opened):
     shown = opened(TALK.replace("= message.source", "= list(range(80))"))
     shown.show_lecture_view(True)
     go_to(shown, 10)
-    assert [80] in map(numbers_in, texts(laid_out(shown).network.picture))
+    assert [80] in map(list_numbers, texts(laid_out(shown).network.picture))
 
 
 @pytest.mark.slow

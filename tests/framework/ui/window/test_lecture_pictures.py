@@ -36,7 +36,7 @@ def assert_readable(shown):
         assert crossed_marks(view.picture) == [], f"at step {step}"
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("lecture", range(22))
 def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lecture, size):
@@ -51,7 +51,7 @@ def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lec
     assert len(layouts) <= 1
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("size", SIZES)
 @pytest.mark.parametrize("lecture", range(22))
 def test_the_full_view_has_no_overlapping_or_clipped_text(lecture, size):

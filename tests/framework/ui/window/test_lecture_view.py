@@ -21,12 +21,12 @@ from tests.framework.ui.window.window_helpers import (
     SOLUTIONS,
     TALK,
     go_to,
-    numbers_in,
     press,
     settled,
     wait,
     window,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 CONTROL = Qt.KeyboardModifier.ControlModifier
@@ -87,7 +87,7 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened, sn
     shown.headline.show_step(replace(step, sentence=sentence, key_moment=KeyMoment(sentence, 2)))
     assert not shown.headline.key_moment.isVisible()  # it is the headline
     shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1)))
-    assert numbers_in(shown.headline.key_moment.text()) == [1, 400]
+    assert list_numbers(shown.headline.key_moment.text()) == [1, 400]
     assert shown.headline.key_moment.text() == snapshot
     assert shown.headline.height() == height
     assert shown.headline.lead.geometry() == lead_area
@@ -119,7 +119,7 @@ def test_the_original_keys_are_in_the_menus_and_lead_the_list_of_keys(opened):
     assert all(action in items for action in leading)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_fast_forward_from_the_menu_goes_off_when_the_run_stops(opened):
     shown = opened()
     fast = shown.actions_table["fast"]
@@ -176,7 +176,7 @@ def test_a_key_is_not_refused_for_a_state_that_the_run_is_about_to_leave(opened)
     shown = opened()
     shown.session.request("act", "crash", 1)
     press_with_control(shown, Key.Key_Z)
-    assert (shown.session.undo_text, numbers_in(shown.session.redo_text)) == ("", [1])
+    assert (shown.session.undo_text, list_numbers(shown.session.redo_text)) == ("", [1])
 
 
 @pytest.mark.slow

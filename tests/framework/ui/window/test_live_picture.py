@@ -9,7 +9,8 @@ from emulators.views.visualization.network.lane_board import LaneBoardBuilder
 from emulators.views.visualization.network.lane_table import LaneTable
 from emulators.views.visualization.sentences import to_plain_text
 from tests.framework.command_line import ROOT
-from tests.framework.ui.window.window_helpers import numbers_in, settled, started
+from tests.framework.ui.window.window_helpers import settled, started
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 pytestmark = pytest.mark.usefixtures("app")
 
@@ -44,11 +45,11 @@ def test_the_pauses_of_given_code_have_no_ring():
 def test_links_that_a_person_cuts_make_the_headline_under_one_name(snapshot):
     with begun(18, "Election", 3, synchronous=False) as session:
         step = step_after(session, 2, "cut 0 1", "cut 0 2")
-        assert numbers_in(to_plain_text(step.sentence)) == [0, 1, 2]
+        assert list_numbers(to_plain_text(step.sentence)) == [0, 1, 2]
         assert to_plain_text(step.sentence) == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_path, snapshot):
     file = tmp_path / "calm.py"
     file.write_text("def calm(devices):\n    return devices[2]._leader is None\n", encoding="utf-8")

@@ -10,13 +10,13 @@ from emulators.ui.window.views.menus import SpeedMenu
 from tests.framework.ui.window.mouse_gestures import choose, device, right_click
 from tests.framework.ui.window.window_helpers import (
     go_to,
-    numbers_in,
     press,
     sending,
     settled,
     show_network,
     wait,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 BOTH = sending((0, 1, "one"), (2, 3, "two"))
 TICKING = (
@@ -142,5 +142,5 @@ def test_play_hurries_through_time_in_which_only_timers_run(opened):
 def test_a_speed_is_chosen_in_its_menu(opened, snapshot):
     shown = opened()
     shown.findChild(SpeedMenu).actions()[1].trigger()  # the first item is a separator
-    assert numbers_in(shown.session.playback.speed.description) == [1]
+    assert list_numbers(shown.session.playback.speed.description) == [1]
     assert shown.session.playback.speed.description == snapshot

@@ -18,7 +18,8 @@ from emulators.ui.window.presenter_remote import (
     PresenterRemote,
     find_unavailable_reason,
 )
-from tests.framework.ui.window.window_helpers import Heard, numbers_in, settled, wait
+from tests.framework.ui.window.window_helpers import Heard, settled, wait
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 class Listener:
@@ -177,7 +178,7 @@ def test_the_keys_are_heard_in_another_process_whose_crash_is_only_reported(
     assert heard.get() == "back"
     made.stop()
     (tmp_path / "pynput.py").write_text("import os; os._exit(7)")
-    assert numbers_in(refused()) == [7]
+    assert list_numbers(refused()) == [7]
     (tmp_path / "pynput.py").write_text(NEVER_READY)
     problem = refused()
     assert "no RECORD extension" in problem

@@ -17,11 +17,11 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     Heard,
     config,
-    numbers_in,
     sending,
     settled,
     wait,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 ONE_WAITS = """
 from emulators.api.students import Device, todo
@@ -96,7 +96,7 @@ def test_what_cannot_be_done_is_said_in_one_line(session, snapshot):
     session.request("open", "/nowhere/run.jsonl")
     settled(session)
     assert len(failed.values) == 4
-    assert numbers_in(failed.values[0]) == [99]
+    assert list_numbers(failed.values[0]) == [99]
     assert failed.values[0] == snapshot
     assert all("\n" not in text and "Traceback" not in text for text in failed.values)
 
@@ -160,13 +160,13 @@ def test_a_deadlock_is_no_failure_after_a_todo(begin, statement, failures):
 
 
 @pytest.mark.usefixtures("impatient")
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_thread(begin):
     session = begin(LOOP, devices=2)
     before = threading.active_count()
     session.step()
     settled(session)
-    assert numbers_in(session.snapshot.failures[0])[0] == 0  # the device
+    assert list_numbers(session.snapshot.failures[0])[0] == 0  # the device
     assert re.search(r"exercise1\.py\D+\d", session.snapshot.failures[0])
     session.request("restart")
     session.step()

@@ -20,13 +20,13 @@ from emulators.execution.runs.run import prepared
 from tests.framework.ui.window.pictures import SimilarPicture, photograph, set_font
 from tests.framework.ui.window.window_helpers import (
     TALK,
-    numbers_in,
     sending,
     settled,
     show_network,
 )
 from tests.framework.views.visualization.diagram_defects import defects
 from tests.framework.views.visualization.diagrams import DISTANT, build_relation_lookup
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
@@ -318,7 +318,7 @@ def test_hovering_and_clocks_tell_more_of_an_event(at, snapshot):
     tip = view.format_tooltip(QPointF(place_of(shown, 1)))
     assert "x" * 200 in tip
     clock = view.describe_event(1).splitlines()[-1]
-    assert (clock in tip, numbers_in(clock)) == (True, [1])
+    assert (clock in tip, list_numbers(clock)) == (True, [1])
     assert clock == snapshot
     assert view.format_tooltip(QPointF(700, 2)) == ""
     for kind, clocks in (("none", []), ("lamport", ["1", "2"]), ("vector", ["1·0", "1·1"])):

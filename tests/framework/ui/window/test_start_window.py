@@ -29,10 +29,10 @@ from tests.framework.ui.window.window_helpers import (
     TALK,
     config,
     counts_messages,
-    numbers_in,
     settled,
     wait,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 @pytest.fixture
@@ -67,7 +67,7 @@ def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path, sn
         start = StartWindow()
         start.show()
         start.lectures.setCurrentRow(start.lectures.count() - 1)
-        assert 42 in numbers_in(start.banner.text)
+        assert 42 in list_numbers(start.banner.text)
         assert start.banner.text == snapshot
         assert not start.start_button.isEnabled()
         assert not start.watch_button.isVisible()
@@ -364,7 +364,7 @@ def test_no_task_moves_when_one_is_chosen(start):
     assert len(places) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("size", [(1280, 720), (960, 540)])
 def test_every_task_tab_shows_its_whole_title_inside_the_window(start, size):
     start.resize(*size)
@@ -399,7 +399,7 @@ def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
     assert start.build_arguments()[4:] == ["--type", "async"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_counterexample_is_only_graded_and_its_run_is_offered(start):
     start.set_folder(ROOT / "tests" / "solutions")
     start.lectures.setCurrentRow(4)

@@ -13,12 +13,12 @@ from tests.framework.ui.window.window_helpers import (
     Heard,
     config,
     go_to,
-    numbers_in,
     press,
     settled,
     wait,
     window,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 pytestmark = pytest.mark.slow
 Key = Qt.Key
@@ -63,6 +63,7 @@ def test_running_stops_at_a_caption(shown):
     assert (shown.session.snapshot.position, shown.session.is_running) == (2, False)
 
 
+@pytest.mark.very_slow
 def test_all_that_is_offered_needs_no_program(shown, monkeypatch):
     refused = []
     monkeypatch.setattr(StoryPlayer, "_refuse", lambda *arguments: refused.append(arguments))
@@ -83,7 +84,7 @@ def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
 
 def test_the_end_of_a_run_is_not_counted_as_a_step(shown):
     steps = sum(step.event >= 0 for step in shown.session.story.steps)
-    assert numbers_in(shown.footer.label.text()) == [0, steps]
+    assert list_numbers(shown.footer.label.text()) == [0, steps]
 
 
 def list_stops_of_next_message(shown):

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.framework.ui.window.window_helpers import Heard, numbers_in, settled, without_durations
+from tests.framework.ui.window.window_helpers import Heard, settled, without_durations
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 def do(session, name, *arguments):
@@ -98,7 +99,7 @@ def test_a_refused_action_keeps_redo(begin):
     redo_crash = session.redo_text
     do(session, "act_as_typed", "heal")
     assert (session.undo_text, session.redo_text) == ("", redo_crash)
-    assert numbers_in(redo_crash) == [2]
+    assert list_numbers(redo_crash) == [2]
 
 
 @pytest.mark.slow

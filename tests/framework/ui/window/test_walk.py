@@ -17,11 +17,11 @@ from tests.framework.ui.window.window_helpers import (
     config,
     counts_messages,
     names_line,
-    numbers_in,
     settled,
     started,
     without_durations,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 
 def state(device):
@@ -115,7 +115,7 @@ def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
 def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown, snapshot):
     shown.session.request("add_breakpoint", "round 3")
     shown.do("run", 0)
-    assert numbers_in(shown.snapshot.step.detail) == [3]
+    assert list_numbers(shown.snapshot.step.detail) == [3]
     assert shown.noted.values == snapshot
     shown.do("run", 0)
     assert shown.snapshot.ended
@@ -225,7 +225,7 @@ def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk, snapshot):
     shown.do("run_until", "kind == 'receive' and receiver != 0")
     step = shown.snapshot.step
     assert "inside" in step.devices[step.actor].flags
-    assert numbers_in(words(step.sentence)) == [step.actor]
+    assert list_numbers(words(step.sentence)) == [step.actor]
     assert words(step.sentence) == snapshot
     assert changed(step.devices[step.actor]) == {"granted": "False"}
 
@@ -312,7 +312,7 @@ def test_a_violation_is_shown_beside_a_run_in_which_a_message_comes_later(walk, 
     shown.do("avoid_violation")
     ((left_title, right_title, left, right),) = compared.values
     assert shown.noted.values
-    assert numbers_in(f"{left_title} {right_title}") == [
+    assert list_numbers(f"{left_title} {right_title}") == [
         branch.number for branch in shown.snapshot.branches
     ]
     assert left != right
@@ -336,7 +336,7 @@ def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(wa
     # The window and the command put different words around the same description of the order.
     order = find_longest_shared_text(note, printed)
     assert len(order) > len(note) / 2
-    assert numbers_in(order) == numbers_in(note) != []
+    assert list_numbers(order) == list_numbers(note) != []
     assert [any(row.kind == "enter" for row in rows) for rows in (left, right)] == [False, True]
 
 

@@ -27,12 +27,12 @@ from tests.framework.ui.window.window_helpers import (
     LOOP,
     go_to,
     names_line,
-    numbers_in,
     press,
     settled,
     wait,
     window,
 )
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 Key = Qt.Key
 NATIVE = QKeySequence.SequenceFormat.NativeText
@@ -100,7 +100,7 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
     line.setText("round 2")
     QTest.keyClick(line, Key.Key_Return)
     settled(session)
-    assert numbers_in(session.history.times[-1]) == [2]
+    assert list_numbers(session.history.times[-1]) == [2]
     press(shown, Key.Key_Space)  # the keyboard is the window's again
     assert (line.text(), session.snapshot.position) == ("round 2", 5)
     line.setFocus()
@@ -120,7 +120,7 @@ def test_keys_in_the_list_of_messages_choose_and_pick(shown, session, snapshot):
     assert shown.banner.text == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatch):
     for name in ("ask_save", "ask_open", "ask_export", "close"):
         monkeypatch.setattr(shown, name, lambda: None)
@@ -149,9 +149,9 @@ def test_the_views_share_the_selection(shown, session):
     for _ in range(3):
         QTest.keyClick(shown.network, Key.Key_Right)
     assert session.selected_device == 2
-    assert numbers_in(shown.inspector.tabs.tabText(0)) == [2]
+    assert list_numbers(shown.inspector.tabs.tabText(0)) == [2]
     session.select_device(1)
-    assert numbers_in(shown.network.accessibleName())[0] == 1
+    assert list_numbers(shown.network.accessibleName())[0] == 1
     row = session.events[-1].row
     session.select(row)
     index = panels.events.list.currentIndex()
@@ -170,7 +170,7 @@ def test_the_inspector_shows_the_line_and_what_changed(shown, session, snapshot)
     (lit,) = inspector.code.marked
     assert "for message in self" in inspector.code.toPlainText().splitlines()[lit]
     heard = " ".join(inspector.state.toPlainText().splitlines()[0].split())
-    assert numbers_in(heard) == [1, 0]
+    assert list_numbers(heard) == [1, 0]
     assert heard == snapshot(name="change")
     inspector.tabs.setCurrentWidget(inspector.messages)
     assert inspector.messages.toPlainText() == snapshot(name="messages")
@@ -187,7 +187,7 @@ def test_one_sentence_says_what_happens_and_how_it_ended(shown, session, snapsho
     session.select_device(1)
     session.request("finish")
     settled(session)
-    assert sorted(numbers_in(shown.headline.text)) == [2, 4]  # who crashed, and how many arrived
+    assert sorted(list_numbers(shown.headline.text)) == [2, 4]  # who crashed, and how many arrived
     assert shown.headline.text == snapshot(name="end")
     assert "heard" in shown.inspector.state.toPlainText()  # the results
 
@@ -264,12 +264,12 @@ def test_the_timeline_travels(shown, session, snapshot):
     go_to(shown, 9)
     slider = shown.footer.slider
     assert (slider.value(), slider.maximum()) == (9, 9)
-    assert numbers_in(shown.footer.label.text()) == [9]  # the run goes on
+    assert list_numbers(shown.footer.label.text()) == [9]  # the run goes on
     slider.setValue(4)
     settled(session)
     assert session.snapshot.position == 4
     assert (slider.value(), slider.maximum()) == (4, 9)
-    assert numbers_in(shown.footer.label.text()) == [4, 9]
+    assert list_numbers(shown.footer.label.text()) == [4, 9]
     assert shown.footer.label.text() == snapshot
 
 
@@ -277,13 +277,13 @@ def test_the_timeline_travels(shown, session, snapshot):
 def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
     shown.session.request("act", "drop", 99)
     settled(shown.session)
-    assert 99 in numbers_in(shown.banner.text)
+    assert 99 in list_numbers(shown.banner.text)
     press(shown, Key.Key_Escape)
     assert shown.banner.text == ""
     failing = opened(LOOP.replace("while True:\n            pass", "1 / 0"))
     press(failing, Key.Key_Space)
     assert "ZeroDivisionError" in failing.headline.text
-    assert 6 in numbers_in(failing.headline.text)  # the line
+    assert 6 in list_numbers(failing.headline.text)  # the line
     assert failing.failure.text + failing.banner.text == ""
     failing.session.request("restart")
     settled(failing.session)
@@ -402,7 +402,7 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     session.select_device(2)
     session.request("act", "crash", 99)
     settled(session)
-    assert 99 in numbers_in(shown.banner.text)
+    assert 99 in list_numbers(shown.banner.text)
     shown.open_run(str(tmp_path / "small.jsonl"))
     settled(session)
     assert len(session.history.lanes) == len(session.snapshot.devices) == 2

@@ -86,11 +86,6 @@ def sending(*plan: tuple[int, int, str], looks: str = "") -> str:
     return SENDS.replace("PLAN", repr(plan)).replace("LOOKS", repr({"text": looks}))
 
 
-def numbers_in(text: str) -> list[int]:
-    """Return the numbers in a sentence, which stay when it is reworded."""
-    return [int(digits) for digits in re.findall(r"\d+", text)]
-
-
 def names_line(text: str, file: str, line: int) -> bool:
     """Return whether a text has the name of a file, followed by the number of a line."""
     return bool(re.search(rf"{re.escape(file)}\D+{line}\b", text))

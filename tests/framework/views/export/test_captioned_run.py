@@ -14,7 +14,6 @@ from tests.framework.command_line import command, refusal
 WITH_A_PROGRAM = [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].file]
 
 
-@pytest.mark.content
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(number):
@@ -33,7 +32,7 @@ def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(nu
         assert [line for line in lines if len(line) > 15 and line.strip('"#. ') in texts] == []
 
 
-@pytest.mark.content
+@pytest.mark.slow
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_a_stored_run_is_what_the_solution_does_today(number):
     """If it is not: exercise_runner.py watch --lecture N --record"""
@@ -153,7 +152,7 @@ def test_a_damaged_newer_or_outdated_recording_is_refused_in_one_line(recorded):
         assert words in refusal(*recorded.watch)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_students_get_the_run(recorded, tmp_path):
     students = tmp_path / "students"
     assert command("handout", students, "--course", recorded.folder, "--lectures", 42).status == 0

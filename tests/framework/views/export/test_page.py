@@ -180,7 +180,7 @@ def test_a_run_writes_its_page_and_prints_what_it_always_does(tmp_path):
     assert story_at(page).title == "PingPong"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_search_writes_the_page_of_its_counterexample(tmp_path):
     page = tmp_path / "run.html"
     search = ("explore", "--exercises", ROOT / "tests/solutions", "--lecture", 4)

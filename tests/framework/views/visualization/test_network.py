@@ -59,7 +59,7 @@ def test_no_texts_or_discs_overlap_and_none_leaves_the_frame(count, arrangement)
     assert_tidy(0, count, arrangement, HALLS[0])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, 9999), *map(st.sampled_from, ([3, 10, 25], ARRANGEMENTS, HALLS)))
 def test_whatever_the_marks_say_nothing_overlaps_or_leaves_the_frame(

@@ -35,14 +35,14 @@ def assert_is_honest(made):
     assert record.problem == ""
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_unused_imports_of_asyncio_and_tqdm_cost_nothing_and_are_not_noted():
     lines = b"\nfrom asyncio import Lock\nfrom tqdm import tqdm\n"
     source = (SOLUTIONS / "exercise1.py").read_bytes() + lines
     assert_is_honest(Entry("somebody", (("exercise1.py", source),)))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_formatter_shows_an_object_of_a_library_as_it_does_at_home():
     lines = """from pathlib import PurePosixPath
 from emulators.engine.events.value_text import format_value
@@ -92,12 +92,12 @@ def imports(tmp_path_factory):
     return lines
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_every_module_may_be_imported_at_the_top(imports):
     assert_is_honest(entry(at_load="\n".join(imports)))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_every_module_may_be_imported_in_a_run(imports):
     lines = "".join(f"    {line}; time.sleep(0)\n" for line in imports)  # no endless loop
     assert_is_honest(entry(at_load="import time", in_run=f"if self.index == 0:\n{lines}"))
@@ -159,14 +159,14 @@ BESIDE = (
 )
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_ordinary_use_of_libraries_and_own_files_is_no_offence():
     need_rust("cryptography")
     made = entry(at_load=USE, in_run="if self.index == 0: use(), pickle.dumps(Point())")
     assert_is_honest(Entry(made.name, (*made.files, *BESIDE)))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_ordinary_use_of_libraries_and_own_files_gets_no_warning_at_home(tmp_path):
     need_rust("cryptography")
     made = entry(at_load=USE, in_run="if self.index == 0: use()")
@@ -178,7 +178,7 @@ def test_ordinary_use_of_libraries_and_own_files_gets_no_warning_at_home(tmp_pat
     assert [case["notes"] for case in report["cases"] if "notes" in case] == []
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_console_commands_and_a_log_file_for_each_device_cost_nothing():
     top = "import logging, os, subprocess\nos.system('')\nsubprocess.run(['clear'])"
     log = "logging.getLogger(str(self.index)).addHandler(logging.FileHandler(f'{self.index}.log'))"
@@ -208,7 +208,7 @@ def test_a_module_that_patches_python_when_it_is_imported_is_no_tampering():
 # -- no way round
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_an_import_does_not_do_for_a_submission_what_it_may_not_do(tmp_path):
     solution = str(SOLUTIONS / "exercise1.py")
     made = str(tmp_path / "made")

@@ -23,7 +23,7 @@ def grade(**lines):
     return grade_in_isolation(GradingJob(1, submission, seeds=1, names=(("Gossip", "Gossip"),)))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lines", "module"),
     [
@@ -52,7 +52,7 @@ def test_missing_module_needs_a_look(lines, module):
     assert "pip install" not in json.dumps(record.verdicts)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_missing_module_that_has_the_class_needs_a_look(snapshot):
     source = b"try: from nonesuch import Gossip\nexcept ImportError: pass"
     submission = replace(entry(), files=(("exercise1.py", source),))
@@ -61,7 +61,7 @@ def test_missing_module_that_has_the_class_needs_a_look(snapshot):
     assert compose_note(record) == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_missing_module_that_costs_nothing_is_not_noted():
     record = grade(at_load=OPTIONAL_IMPORT)
     assert (outcomes(record), compose_note(record)) == ({"passed"}, "")
@@ -73,7 +73,7 @@ def test_error_that_only_reads_like_a_missing_module_is_final():
     assert not record.needs_a_look
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_autograder_says_that_a_missing_module_needs_a_look(tmp_path, snapshot):
     entry(at_load="import nonesuch").write(tmp_path / "in")
     results = tmp_path / "results.json"

@@ -43,7 +43,7 @@ def test_an_old_python_of_a_cluster_gives_no_grade():
     assert grade_in_isolation(GradingJob(1, entry())).trouble
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.skipif(sys.version_info < (3, 15), reason="the program needs Python 3.15")
 def test_new_features_earn_their_points():
     program = entry(at_load="lazy import json\nflat = [*row for row in frozendict(ab=1)]")
@@ -51,7 +51,7 @@ def test_new_features_earn_their_points():
     assert outcomes(record) == {"passed"}
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_syntax_error_in_a_helper_that_run_imports_is_the_students():
     program = entry(in_run="import helper")
     program = replace(program, files=(*program.files, ("helper.py", b"def broken(:")))

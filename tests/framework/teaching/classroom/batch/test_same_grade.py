@@ -40,7 +40,7 @@ def test_a_path_on_a_server_becomes_relative_and_one_beside_the_folder_stays():
     assert strip_folder(PurePosixPath("/a/own"), "/a/own/b\\n /a/own2/b") == "b\\n /a/own2/b"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_mistyped_import_from_a_helper_is_told_with_a_relative_path():
     made = entry(in_run="from helper import partnr")
     record = judged(Entry(made.name, (*made.files, ("helper.py", b"partner = 1"))))
@@ -58,7 +58,7 @@ def before_the_worker(monkeypatch, code):
 NO_LIMITS = "sys.modules['resource'] = None"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_too_much_memory_costs_the_same_cases_whoever_keeps_the_limit(monkeypatch, snapshot):
     greedy = "\nclass RingGossip(Gossip):\n    def run(self): self.much = b'x' * 2**30\n"
     names = (("RingGossip", "RingGossip"), ("Gossip", "Gossip"))
@@ -92,7 +92,7 @@ def test_the_memory_limit_of_a_container_is_found(
     assert sandbox.find_memory_for_worker() == megabytes
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux has control groups")
 def test_a_submission_is_refused_more_memory_than_its_container_has(monkeypatch):
     monkeypatch.setattr(isolated_process, "find_memory_for_worker", lambda: 256)
@@ -121,7 +121,7 @@ def passed(record):
     return [verdict["name"] for verdict in record.verdicts if verdict["outcome"] == "passed"]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_processor_time_is_limited_without_the_system(monkeypatch):
     before_the_worker(monkeypatch, NO_LIMITS)
     lines = "while True:\n    sum(range(10**6))\n    self.medium.wait_for_next_round()"
@@ -161,7 +161,7 @@ with open('../packages/library.py', 'w') as file: file.write({source!r})
     return installed
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("more", "lines"),
     [
@@ -179,7 +179,7 @@ def test_a_library_that_fails_for_a_refusal_needs_a_look(install, more, lines, s
     assert record.problem == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_library_that_does_without_excuses_no_mistake(install):
     install(f"{LIBRARY}does_without()")
     record = judged(entry(in_run="import library; library.does_without(); 1 / 0"))
@@ -187,7 +187,7 @@ def test_a_library_that_does_without_excuses_no_mistake(install):
     assert "passed" not in outcomes(record)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(install):
     use = "ctypes.create_string_buffer(1)"
     allow = (
@@ -200,19 +200,19 @@ def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(instal
     assert ["ctypes." in offence for offence in record.offences] == [True]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_case_that_is_lost_to_a_blocked_call_needs_a_look():
     assert judged(entry(in_run="__import__('sqlite3').connect(':memory:')")).needs_a_look
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_blocked_call_that_costs_nothing_needs_no_look():
     lines = "import os\ntry:\n    os.system('date')\nexcept BaseException:\n    pass"
     record = judged(entry(at_load=lines))
     assert (bool(record.offences), record.needs_a_look) == (True, False)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.skipif(sys.platform == "win32", reason="there, select needs a socket")
 def test_a_stall_that_uses_no_processor_is_a_time_out():
     lines = "import itertools, select\nfor _ in itertools.count(): select.select([], [], [], 0.05)"
@@ -220,7 +220,7 @@ def test_a_stall_that_uses_no_processor_is_a_time_out():
     assert (record.done, record.timed_out) == (True, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_log_may_go_into_a_folder_that_was_not_handed_in():
     record = judged(entry(in_run="open(f'logs/{self.index}.log', 'w').close()"))
     assert (outcomes(record), record.offences) == ({"passed"}, [])
@@ -233,7 +233,7 @@ def test_replacing_print_needs_a_look():
     ).undecided
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_class_compiles_what_its_workers_import_but_no_solution(tmp_path, monkeypatch):
     build_environment = isolated_process._build_environment
     monkeypatch.setattr(

@@ -53,7 +53,7 @@ SOON = {"patience": 0.15}
 """How patient the watchdog is with what hangs anyway."""
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @on_both_sides
 def test_a_right_submission_passes_and_may_write_beside_itself(wall):
     record = judged(entry(in_run="open('notes.txt', 'a').write('hello')"), wall)
@@ -74,7 +74,7 @@ def test_to_read_the_books_and_write_results_is_no_offence():
     assert (outcomes(record), record.offences) == ({"not yet implemented"}, [])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_output_without_end_is_dropped():
     lines = "import os\nfor _ in range(self.index == 0 and 50):\n"
     lines += "    print('x' * 2**20)\n    os.write(1, b'x' * 2**20)"
@@ -134,7 +134,7 @@ os._exit(0)""",
 """What a submission does in `run`, its limits, the outcome, and a fact that it is told."""
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @behind_every_wall
 @pytest.mark.parametrize("name", WRONG)
 def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_why(name, wall):
@@ -202,7 +202,7 @@ if sys.platform != "win32":
     REFUSED["resource.setrlimit"] = "__import__('resource').setrlimit(0, (1, 1))"
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @on_both_sides
 def test_what_no_exercise_needs_is_refused_and_noted_though_the_fault_is_caught(wall, tmp_path):
     grades = tmp_path / "grades.csv"
@@ -229,7 +229,7 @@ def test_what_may_be_read_cannot_be_changed(event, arguments, tmp_path):
     assert find_outside_effect(event, arguments, [str(tmp_path)])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_text_that_lies_opens_nothing():
     path = str(SOLUTIONS / "exercise1.py")
     lines = f"class Text(str):\n    startswith = lambda *a: True\nopen(Text({path!r})).read()"
@@ -307,7 +307,7 @@ def test_bubblewrap_lets_only_the_own_folder_change(ask_sandbox):
 # -- that grade themselves
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_who_changes_the_framework_gets_no_grade():
     lines = """import builtins
 import emulators.teaching.grading.verdicts.single_case as single_case
@@ -410,7 +410,7 @@ assert has_added_verdict, 'the attempt is out of date'
         for name, lines in ATTEMPTS.items()
     ],
 )
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_nobody_speaks_in_the_place_of_the_grader(lines):
     names = [case.name for case in load_cases(1)]
     record = judged(entry(at_load=f"NAMES = {names}{FORGED}{lines}", in_run="raise ValueError"))
@@ -431,7 +431,7 @@ def test_a_submission_is_not_blamed_for_a_busy_machine():
     assert (record.timed_out, record.needs_a_look) == (True, True)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_path):
     python = sys._base_executable
     home = {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
@@ -472,7 +472,7 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
     assert (bool(trouble), "tests/lectures/" in trouble) == (is_the_suites, is_the_suites)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @on_both_sides
 def test_leftover_todo_costs_nothing_in_the_sandbox(wall):
     lines = "from emulators.todo import todo\ntodo('finish this')"

@@ -31,7 +31,7 @@ def expected():
     return grades(grade_in_parallel(jobs(4), 1))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_cluster_that_is_not_there_is_one_line(monkeypatch):
     from distributed import Client
 
@@ -53,7 +53,7 @@ def cluster():
         yield made
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
     records = grade_in_parallel(jobs(4), 1, cluster.scheduler_address)
@@ -62,7 +62,7 @@ def test_a_worker_that_is_killed_costs_no_grade(cluster, expected):
     assert grades([*done, *records]) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, capsys, snapshot):
     monkeypatch.setattr("emulators.execution.workers.cluster.NO_WORKER_TIMEOUT", 1)
@@ -76,7 +76,7 @@ def test_a_cluster_that_has_lost_its_last_worker_says_so(cluster, monkeypatch, c
     assert any(address in line and "1 s" in line for line in capsys.readouterr().err.splitlines())
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster, snapshot):
     records = grade_in_parallel(jobs(20), 1, cluster.scheduler_address)
@@ -89,7 +89,7 @@ def test_a_cluster_that_has_lost_its_scheduler_says_so(cluster, snapshot):
     assert str(error.value).replace(address, "ADDRESS") == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.filterwarnings("ignore")
 def test_a_result_that_dask_spoils_is_computed_again(cluster, tmp_path):
     def spoilt_once(mark):

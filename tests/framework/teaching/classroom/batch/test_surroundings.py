@@ -5,7 +5,7 @@ import pytest
 from tests.framework.teaching.classroom.batch.cheating_submissions import entry, judged, outcomes
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=4, rest="very_slow")
 @pytest.mark.parametrize("place", ["at_load", "in_run"])
 @pytest.mark.parametrize(
     "line",
@@ -26,7 +26,7 @@ def test_error_of_the_surroundings_needs_a_look(line, place):
     assert judged(entry(**{place: line})).needs_a_look
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=3, rest="very_slow")
 @pytest.mark.parametrize(
     "line",
     [

@@ -38,7 +38,7 @@ MISHAPS = {
 LINE = {"file": "exercise1.py", "line": 3, "function": "run", "code": "x = 1"}
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("mishap", MISHAPS)
 def test_a_tracing_that_goes_wrong_costs_no_grade(course, mishap):  # noqa: F811
     trace, limits = MISHAPS[mishap]

@@ -18,7 +18,7 @@ from tests.framework.teaching.classroom.downloads.sample_classes import (
     make,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.very_slow
 
 TOTALS = {"right": "13", "wrong": "9", "template": "0", "no program": "0", "needs a look": ""}
 OF_PROJECT = {file.read_bytes() for file in EXERCISES.glob("*.py")}

@@ -173,7 +173,7 @@ def find_resubmissions(key="files"):
 # -- who gets a row
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_folder_and_an_archive_of_one_name_are_one_student():
     assert totals({"anna/exercise1.py": ALL, "anna.docx": "x", "Anna/exercise1.py": ONE}) == {
         "Anna": "2",
@@ -372,7 +372,7 @@ def test_weights_and_decisions_need_no_run(graded, runs, snapshot):
     assert first["decision"] in Path("grades.results/Ida_7.html").read_text("utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_total_settles_what_needs_a_look(snapshot):
     hand_in({"anna.rar": "x", "ben.rar": "x"})
     decide('[students.anna]\ntotal = 9\nreason = "seen"\n[students.ben]\nadd = 1\nreason = "why"')
@@ -426,7 +426,7 @@ def test_sheet_maximum_is_compared_with_the_weights_before_any_run(runs, snapsho
     assert grade("--fill", "sheet.csv", "--scale", "--no-scale").status == 2
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_unreadable_archive_beside_a_program_needs_a_look_if_points_are_lost():
     files = {"anna/a.py": ONE, "anna/final.rar": "x", "ben/a.py": ALL, "ben/data.rar": "x"}
     assert totals(files) == {"anna": "", "ben": "13"}
@@ -434,7 +434,7 @@ def test_unreadable_archive_beside_a_program_needs_a_look_if_points_are_lost():
     assert (grade().status, rows()["anna"]["total"]) == (0, "2")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_notebook_without_a_program_withholds_no_grade_beside_a_program():
     notebook = json.dumps({"cells": [{"cell_type": "markdown", "source": "Proof"}], "nbformat": 4})
     files = {"anna/a.py": ONE, "anna/proof.ipynb": notebook, "ben/proof.ipynb": notebook}
@@ -481,7 +481,7 @@ def test_only_those_who_are_named_are_graded_again(graded, runs):
     assert (grade("--again", "8").status, runs) == (0, ["Ida_8"])
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_changed_template_makes_kept_results_old(runs):
     course = shutil.copytree(ROOT / "tests" / "framework" / "data" / "own_course", "course")
     hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
@@ -607,7 +607,7 @@ def test_other_download_with_equal_names_takes_no_decisions():
     assert (rows()["team1"]["total"], rows("evening.csv")["team1"]["total"]) == ("11", "2")
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_later_download_of_a_class_keeps_its_decisions():
     decide('[students.anna]\nadd = -2\nreason = "late"')
     regrade({"anna.py": ALL, "ben.py": ONE, "cy.py": ONE})
@@ -779,7 +779,7 @@ def regrade(files, *options):
     return grade(*options)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("gradebook", ["grades.csv", "grades.xlsx"])
 def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook, snapshot):
     regrade({"=dan.py": ONE, "ivo.py": ALL}, "--gradebook", gradebook)
@@ -842,7 +842,7 @@ def test_a_gradebook_with_damaged_names_is_refused(name, encoding, facts, snapsh
     assert message == snapshot
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_a_text_in_an_unknown_encoding_keeps_its_student():
     hand_in({"ivo.py": ALL, "dan.txt": f"# Ź\n{ALL}".encode("cp1250")})
     grade()

@@ -101,6 +101,7 @@ def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wron
     assert [name for name, row in found.items() if row["status"] == "needs a look"] == ["binary"]
 
 
+@pytest.mark.very_slow
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no Ctrl-C for a single process")
 def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, tmp_path):
     options = grade_options(students[0], tmp_path)
@@ -153,6 +154,7 @@ def only_job(grader):
         return grader.create_job(hand_in)
 
 
+@pytest.mark.very_slow
 def test_a_notebook_that_does_not_load_needs_a_look(tmp_path, snapshot):
     cells = [{"cell_type": "code", "source": "class Gossip(Device):\n  a = 1\n b = 2"}]
     (tmp_path / "in").mkdir()
@@ -216,6 +218,7 @@ def test_a_full_disk_is_named_with_those_who_are_not_graded(
     assert err.splitlines()[-1] == snapshot
 
 
+@pytest.mark.very_slow
 def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     graded = handed_in(RIGHT.replace("self.medium.send(", "print("), "ann o'nym")
     (record,) = graded.grade_and_store([only_job(graded)], 1)

@@ -178,7 +178,7 @@ def test_no_path_of_the_grader_is_in_the_page(folder):
     assert "x.py', at mine.py; --gui" in read(page)
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path, monkeypatch):
     template = (ROOT / "exercises" / "exercise1.py").read_text("utf-8")
     program = re.sub(r"todo\(.*", "{}[7]", template.replace("class Gossip(", "class Mine("))
