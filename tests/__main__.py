@@ -1,8 +1,9 @@
 """`python3 tests`: test the framework quickly; `python3 tests --all`: all of it.
 
 The quick tests leave out what is marked `slow` or `very_slow`, and most cases of what is marked
-`sampled`. `tests/lectures`, which grades submissions, is not part of either. Other arguments go to
-pytest: `python3 tests -k gossip`. Missing tools are installed first.
+`sampled`. `tests/lectures`, which grades submissions, is not part of either. `--snapshot-update`
+runs every test that has a snapshot, and rewrites that. Other arguments go to pytest:
+`python3 tests -k gossip`. Missing tools are installed first.
 """
 
 import os
@@ -45,9 +46,14 @@ DURATION = "It takes about 2 minutes on two cores. All of it: python3 tests --al
 def build_pytest_arguments(arguments: list[str]) -> list[str]:
     """Return the suite's own options, followed by the user's `arguments` other than `--all`."""
     overrides = [f"-o{setting}" for setting in SETTINGS]
-    marker_expression = "" if "--all" in arguments else "not slow and not very_slow"
+    if "--snapshot-update" in arguments:
+        selection = ["-m", "syrupy_snapshot"]
+    elif "--all" in arguments:
+        selection = []
+    else:
+        selection = ["-m", "not slow and not very_slow"]
     user_options = [argument for argument in arguments if argument != "--all"]
-    return [*WORKERS, *PLUGINS, *overrides, "-ra", "-m", marker_expression, *user_options]
+    return [*WORKERS, *PLUGINS, *overrides, "-ra", *selection, *user_options]
 
 
 def main() -> int:

@@ -68,7 +68,6 @@ def test_bookmarks_are_typed(begin):
     ]
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "line",
     [

@@ -246,7 +246,6 @@ class Talker(Device):
 """
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new"),
     [

@@ -13,6 +13,7 @@ from PyQt6.QtTest import QTest
 from emulators.execution.runs.run import RunConfig
 from emulators.ui.window.main_window import MainWindow
 from emulators.ui.window.model.session import Session
+from tests.framework.views.visualization.sentence_facts import list_numbers
 
 PATIENCE = 20_000
 SOLUTIONS = Path(__file__).parents[3] / "solutions"
@@ -93,7 +94,7 @@ def names_line(text: str, file: str, line: int) -> bool:
 
 def counts_messages(output: str, sent: int) -> bool:
     """Return whether an output has the line that says how many of the sent messages arrived."""
-    lines = [numbers_in(line) for line in output.splitlines()]
+    lines = [list_numbers(line) for line in output.splitlines()]
     return any(len(numbers) == 2 and max(numbers) == sent for numbers in lines)
 
 

@@ -119,7 +119,6 @@ def opened(config):
     return story, story.steps[story.start].failure
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("algorithm", "check", "event"),
     [

@@ -56,7 +56,6 @@ def read_step(config, stepper):
     return to_plain_text(step.sentence), to_plain_text(step.above)
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("closed_bank", [-1, 1, 2, 3])
 def test_the_coordinator_decides_before_it_tells_any_bank(play, tmp_path, closed_bank, snapshot):
     config = edited(COMMIT, tmp_path, "CLOSED = -1", f"CLOSED = {closed_bank}")

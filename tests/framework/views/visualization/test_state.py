@@ -116,7 +116,6 @@ def test_of_a_huge_value_the_last_entries_are_shown(snapshot):
 LONG = ["the first of all the entries"]
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("before", "now", "marked"),
     [
