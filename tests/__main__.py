@@ -46,12 +46,13 @@ DURATION = "It takes about 2 minutes on two cores. All of it: python3 tests --al
 def build_pytest_arguments(arguments: list[str]) -> list[str]:
     """Return the suite's own options, followed by the user's `arguments` other than `--all`."""
     overrides = [f"-o{setting}" for setting in SETTINGS]
-    if "--snapshot-update" in arguments:
-        selection = ["-m", "syrupy_snapshot"]
-    elif "--all" in arguments:
+    if "--all" in arguments:
         selection = []
+    elif "--snapshot-update" in arguments:
+        selection = ["-m", "syrupy_snapshot"]
     else:
-        selection = ["-m", "not slow and not very_slow"]
+        # syrupy may take the snapshots of cases that are left out for unused.
+        selection = ["-m", "not slow and not very_slow", "--snapshot-warn-unused"]
     user_options = [argument for argument in arguments if argument != "--all"]
     return [*WORKERS, *PLUGINS, *overrides, "-ra", *selection, *user_options]
 

@@ -68,11 +68,11 @@ def test_version_is_above_that_of_every_release():
 def recordings(stored):
     """The version and the name of each recording, as ``distinct`` and ``repeated`` ones.
 
-    A recording is repeated if an earlier one differs only in its release and its program's digest.
+    A recording is repeated if a later one differs only in its release and its program's digest.
     """
     contents = set()
     groups = {"distinct": [], "repeated": []}
-    for version in VERSIONS:
+    for version in reversed(VERSIONS):
         for name in read_runs(stored / version):
             first_line, _, events = (
                 (stored / version / f"{name}.jsonl").read_bytes().partition(b"\n")
@@ -84,27 +84,28 @@ def recordings(stored):
     return groups
 
 
-def check_replays(recordings, stored, options):
+def check_replays(recordings, stored):
     assert recordings
     for version, name in recordings:
         runs = read_runs(stored / version)
-        with chdir(stored / version):
-            status, _, errors = replay(name, runs, options)
         expected_status = 1 if name in CORRECTED_STATUS.get(version, ()) else runs[name]["status"]
-        assert (status, DEPARTURE in errors) == (expected_status, False), (version, name, errors)
+        for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
+            with chdir(stored / version):
+                status, _, errors = replay(name, runs, options)
+            assert status == expected_status, (version, name, errors)
+            assert DEPARTURE not in errors, (version, name)
 
 
 @pytest.mark.sampled(every=SHARES // 3)
 @pytest.mark.parametrize("share", range(SHARES))
 def test_distinct_recordings_replay_and_open_in_steps(recordings, stored, share):
-    for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
-        check_replays(recordings["distinct"][share::SHARES], stored, options)
+    check_replays(recordings["distinct"][share::SHARES], stored)
 
 
 @pytest.mark.very_slow
 @pytest.mark.parametrize("share", range(SHARES))
-def test_repeated_recordings_replay_under_the_rules_of_their_release(recordings, stored, share):
-    check_replays(recordings["repeated"][share::SHARES], stored, "--quiet")
+def test_repeated_recordings_do_so_under_the_rules_of_their_release(recordings, stored, share):
+    check_replays(recordings["repeated"][share::SHARES], stored)
 
 
 @pytest.mark.parametrize("version", VERSIONS[-1:])

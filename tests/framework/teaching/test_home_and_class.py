@@ -65,9 +65,8 @@ def test_class_agrees_with_home_on_an_untidy_mutant(lecture, untidy, tmp_path):
         assert grade.by_case == points
 
 
-@pytest.mark.very_slow
 @pytest.mark.parametrize("untidy", [with_todos, with_prints, with_helper])
-@pytest.mark.parametrize("lecture", [1, 13])
+@pytest.mark.parametrize("lecture", [pytest.param(1, marks=pytest.mark.very_slow), 13])
 def test_untidy_solution_earns_all_points_in_both(lecture, untidy, tmp_path):
     folder = write_files(tmp_path / "class/ida", untidy(lecture, read_solution(lecture)))
     at_home = scripts.grade(lecture, exercises=folder, seeds=1)

@@ -15,7 +15,7 @@ from tests.framework.command_line import ROOT, command
 from tests.framework.support.bootstrap.test_installed import Student
 from tests.framework.support.bootstrap.test_place import installed  # noqa: F401
 
-pytestmark = pytest.mark.very_slow
+pytestmark = pytest.mark.slow
 LATEST_RELEASE = list(RELEASES)[-1]
 
 

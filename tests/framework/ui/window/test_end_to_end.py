@@ -23,7 +23,7 @@ from emulators.ui.window.widgets.user_settings import SETTINGS_VARIABLE
 from tests.framework.command_line import ROOT
 from tests.framework.views.visualization.sentence_facts import list_numbers
 
-pytestmark = pytest.mark.very_slow
+pytestmark = pytest.mark.slow
 PATIENCE = 30.0
 START = "^Exercise Runner$"
 RUN = "4.*SuzukiKasami"

@@ -25,7 +25,7 @@ from tests.framework.command_line import ROOT, command, process, words_of
 from tests.framework.ui.website.page import data_of, story
 from tests.framework.ui.window.window_helpers import SOLUTIONS, Heard, wait
 
-pytestmark = pytest.mark.very_slow
+pytestmark = pytest.mark.slow
 
 CASE = "a_late_message"
 
