@@ -68,19 +68,23 @@ def test_version_is_above_that_of_every_release():
 def recordings(stored):
     """The version and the name of each recording, as ``distinct`` and ``repeated`` ones.
 
-    A recording is repeated if a later one differs only in its release and its program's digest.
+    A recording is repeated if a later one differs only in its release or its program's digest. If
+    even these agree, it is left out.
     """
-    contents = set()
-    groups = {"distinct": [], "repeated": []}
+    versions_and_names = {}
     for version in reversed(VERSIONS):
         for name in read_runs(stored / version):
-            first_line, _, events = (
-                (stored / version / f"{name}.jsonl").read_bytes().partition(b"\n")
-            )
-            header = json.loads(first_line) | {"release": None, "program": None}
-            content = json.dumps(header, sort_keys=True), events
-            groups["repeated" if content in contents else "distinct"].append((version, name))
-            contents.add(content)
+            content = (stored / version / f"{name}.jsonl").read_bytes()
+            versions_and_names.setdefault(content, (version, name))
+
+    runs = set()
+    groups = {"distinct": [], "repeated": []}
+    for content, version_and_name in versions_and_names.items():
+        first_line, _, events = content.partition(b"\n")
+        header = json.loads(first_line) | {"release": None, "program": None}
+        recorded_run = json.dumps(header, sort_keys=True), events
+        groups["repeated" if recorded_run in runs else "distinct"].append(version_and_name)
+        runs.add(recorded_run)
     return groups
 
 

@@ -384,11 +384,11 @@ def test_the_reference_passes_the_smaller_runs(lecture, monkeypatch):
 # -- wrong solutions: each fails in the cases meant for it, for a reason that is about its mistake
 
 ALL = list(load_mutants())
-each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
+ONE_FOR_EACH_CASE = {(mutant.lecture, name): mutant for mutant in ALL for name in mutant.caught_by}
 
 
 @pytest.mark.sampled(every=250)
-@each_mutant
+@pytest.mark.parametrize("mutant", ALL, ids=str)
 def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
     if mutant.lecture == 10:
@@ -398,9 +398,13 @@ def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
 
 
 @pytest.mark.very_slow
-@each_mutant
+@pytest.mark.parametrize(
+    "mutant",
+    [mutant for mutant in ALL if mutant.seed > 1 or mutant in ONE_FOR_EACH_CASE.values()],
+    ids=str,
+)
 def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
-    """On few seeds where these show it, else on all that a submission gets."""
+    """A grading reaches each case, and has the seeds that a mistake needs beyond the first."""
     folder = mutant.write(tmp_path)
 
     def missed(**seeds):

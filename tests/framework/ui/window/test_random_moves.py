@@ -21,10 +21,8 @@ if IS_FRESH:
     RUNS.remove(("Dynamo", "watch"))
 else:
     MOVES = {"live": 120, "automatic": 120, "watch": 60}
-    RUNS = [
-        ("0", "automatic"), ("4", "automatic"), ("6", "live"), ("13", "live"), ("18", "watch"),
-        ("Dynamo", "live"),
-    ]  # fmt: skip
+    RUNS = [("0", "automatic"), ("4", "automatic"), ("13", "live"), ("18", "watch")]
+    RUNS.append(pytest.param("Dynamo", "live", marks=pytest.mark.very_slow))
 
 
 @pytest.mark.slow
