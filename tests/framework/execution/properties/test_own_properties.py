@@ -201,7 +201,7 @@ WAYS = [
 ]
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("way", WAYS)
 def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
     right = ask(way, "Right", "safety.py:one_leader,safety.py:led,safety.py:OneVote,deadlock")

@@ -273,7 +273,7 @@ def of_an_older_python(folder):
     library.rename(library.with_name("python3.9"))
 
 
-@pytest.mark.slow
+@pytest.mark.very_slow
 @pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
 def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):
     project.start()

@@ -18,6 +18,7 @@ def points_of(algorithm, lecture, folder):
     return [grading.grade(case).points for case in cases]
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lecture", "name", "algorithm", "expected"),
     [

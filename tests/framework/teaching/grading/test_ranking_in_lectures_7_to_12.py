@@ -107,6 +107,7 @@ def measure_share(lecture, task, folder):
     return points(map(grader.grade, cases)) / sum(case.points for case in cases)
 
 
+@pytest.mark.very_slow
 @pytest.mark.parametrize(
     ("lecture", "task", "edits"),
     [
