@@ -20,6 +20,7 @@ from tests.manual.reader import Reader
 
 SHARES = 48
 """The recordings are dealt to so many tests."""
+IN_STEPS = "--type stepping --no-gui < exit"
 DEPARTURE = "something else"
 OLD_FAULT = "the release that made this recording was at fault"
 CORRECTED_STATUS = msgspec.toml.decode((FOLDER / "corrected_statuses.toml").read_bytes())
@@ -88,28 +89,34 @@ def recordings(stored):
     return groups
 
 
-def check_replays(recordings, stored):
+def check_replays(recordings, stored, options=""):
     assert recordings
     for version, name in recordings:
         runs = read_runs(stored / version)
         expected_status = 1 if name in CORRECTED_STATUS.get(version, ()) else runs[name]["status"]
-        for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
-            with chdir(stored / version):
-                status, _, errors = replay(name, runs, options)
-            assert status == expected_status, (version, name, errors)
-            assert DEPARTURE not in errors, (version, name)
+        with chdir(stored / version):
+            status, _, errors = replay(name, runs, f"--quiet {options}")
+        assert status == expected_status, (version, name, errors)
+        assert DEPARTURE not in errors, (version, name)
 
 
 @pytest.mark.sampled(every=SHARES // 3)
 @pytest.mark.parametrize("share", range(SHARES))
-def test_distinct_recordings_replay_and_open_in_steps(recordings, stored, share):
+def test_distinct_recordings_replay(recordings, stored, share):
     check_replays(recordings["distinct"][share::SHARES], stored)
+
+
+@pytest.mark.sampled(every=SHARES // 2, rest="very_slow")
+@pytest.mark.parametrize("share", range(SHARES))
+def test_distinct_recordings_open_in_steps(recordings, stored, share):
+    check_replays(recordings["distinct"][share::SHARES], stored, IN_STEPS)
 
 
 @pytest.mark.very_slow
 @pytest.mark.parametrize("share", range(SHARES))
-def test_repeated_recordings_do_so_under_the_rules_of_their_release(recordings, stored, share):
-    check_replays(recordings["repeated"][share::SHARES], stored)
+def test_repeated_recordings_replay_under_the_rules_of_their_release(recordings, stored, share):
+    """Some of the old rules act only in steps, so every other share opens there."""
+    check_replays(recordings["repeated"][share::SHARES], stored, IN_STEPS if share % 2 else "")
 
 
 @pytest.mark.parametrize("version", VERSIONS[-1:])

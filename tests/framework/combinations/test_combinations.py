@@ -16,6 +16,7 @@ FIRST_SEEDS = [SEED + batch * BATCH_SIZE for batch in range(19)] if IS_FRESH els
 
 
 @pytest.mark.slow
+@pytest.mark.random
 @pytest.mark.timeout(1800)  # Each command has a limit of its own.
 @pytest.mark.skipif(sys.platform != "linux", reason="forks for each command, which needs Linux")
 @pytest.mark.parametrize("first_seed", FIRST_SEEDS)

@@ -112,6 +112,7 @@ def record_adversary(config, path, rng):
     return record(result.config, path)
 
 
+@pytest.mark.random
 @pytest.mark.parametrize("record_faults", [record_user, record_scenario, record_adversary])
 @pytest.mark.parametrize("case", CASES)
 def test_contracts_hold(tmp_path, case, record_faults):

@@ -140,16 +140,22 @@ def test_a_deadlock_is_found_without_any_check_and_names_the_line_that_waits(fol
     assert "self.answer = self.medium.wait_for_message()" in answer.err
 
 
-@pytest.mark.very_slow
-def test_devices_that_poll_forever_are_deadlocked_as_in_the_simulator(folder, monkeypatch):
+@pytest.fixture
+def short_quiet_period(monkeypatch):
     for module in (deadlock, replay_in_simulator):
         monkeypatch.setattr(module, "QUIET_PERIOD", 100_000)
+
+
+@pytest.mark.very_slow
+@pytest.mark.usefixtures("short_quiet_period")
+def test_devices_that_poll_forever_are_deadlocked_as_in_the_simulator(folder):
     assert agreed(folder, "Polls", "--max-time", 2)["verdict"]["text"].startswith("Deadlock")
 
 
 @pytest.mark.very_slow
+@pytest.mark.usefixtures("short_quiet_period")
 def test_the_time_of_a_real_deadlock_is_not_called_virtual(folder):
-    (failure,) = run_in_processes(folder, "Polls").failures
+    (failure,) = run_in_processes(folder, "Polls", max_time=2).failures
     assert re.fullmatch(r"at [\d.]+ seconds", failure.when)
 
 
@@ -196,8 +202,8 @@ def test_a_named_property_cannot_tell_if_the_run_cannot_be_replayed(folder):
     assert answer.status == 1
 
 
-def run_in_processes(folder, algorithm):
-    config = RunConfig(0, algorithm, devices=2, type="process", exercises=folder)
+def run_in_processes(folder, algorithm, **options):
+    config = RunConfig(0, algorithm, devices=2, type="process", exercises=folder, **options)
     with prepared_in_processes(config, quiet=True) as run:
         run.go()
     return run

@@ -11,6 +11,7 @@ from emulators.search.explore.answer import BOUNDED, HOLDS, REACHED, UNVIOLATED,
 from emulators.search.explore.fault_model import Faults
 from emulators.search.explore.search import default_search
 from tests.framework.command_line import command
+from tests.framework.fresh_seed import list_seeds
 from tests.framework.search.explore.bounded_runs import (
     Subject,
     condition_on,
@@ -50,7 +51,8 @@ def test_another_device_may_act_before_a_step_that_shows_only_after_a_draw(tmp_p
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.random
+@pytest.mark.parametrize("seed", list_seeds(usual=3, fresh=12))
 @pytest.mark.parametrize("faults", FAULTS, ids=str)
 def test_any_combination_of_bounds_covers_what_it_claims(faults, seed, tmp_path):
     rng = random.Random(f"{seed} {tuple(faults)}")

@@ -5,11 +5,18 @@ from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.grader import Grader
 from emulators.teaching.grading.outcome import Outcome
 
-__all__ = ["Outcome", "judging", "task_of", "told"]
+__all__ = ["Outcome", "all_pass", "judging", "task_of", "told"]
 
 
 def judging(lecture, folder, **options):
     return Grader(load_cases(lecture), Submission(lecture, folder, **options))
+
+
+def all_pass(verdicts):
+    verdicts = list(verdicts)
+    wrong = [verdict for verdict in verdicts if not verdict.has_full_points]
+    assert verdicts
+    assert wrong == [], told(wrong)
 
 
 def task_of(case):

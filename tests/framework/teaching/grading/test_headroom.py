@@ -1,7 +1,7 @@
 """The limits of every case leave room for a correct program that is more wasteful than ours.
 
 A program that sends ten times as much reaches a limit where the reference solution reaches a tenth
-of it. So the solution has to earn its points within that tenth.
+of it. So the solution has to earn its points within that tenth, and likewise in half of the time.
 """
 
 from math import ceil
@@ -28,47 +28,34 @@ STATED_MESSAGE_LIMITS = {19: 3_000}
 """By lecture: a limit that its text states, which needs no room beyond it."""
 STATED_DURATIONS = {3, 19}
 """The lectures whose texts say when a run ends: after a minute, or 10 s after the last fault."""
-LECTURES = list_lectures_with_suites()
 
 
-def grade(case, lecture):
-    return grade_case(case, Submission(lecture, SOLUTIONS, evidence=False))
+def assert_full_points(case, lecture, scarce):
+    verdict = grade_case(case, Submission(lecture, SOLUTIONS, evidence=False))
+    assert verdict.has_full_points, f"with less {scarce}, {told([verdict])}"
 
 
-def assert_full_points(cases, lecture):
-    verdicts = [grade(case, lecture) for case in cases]
-    wrong = [verdict for verdict in verdicts if not verdict.has_full_points]
-    assert wrong == [], told(wrong)
+def has_ended_close_to_its_limits(simulation):
+    """Only runs that end by themselves count. The others are meant to last that long."""
+    rounds, time, _ = simulation.limits
+    is_close = (rounds and simulation.statistics.rounds * TIME_FACTOR > rounds) or (
+        time and simulation.statistics.time * TIME_FACTOR > ticks(time)
+    )
+    return is_close and not simulation.stopped_by
 
 
-@pytest.mark.parametrize("lecture", LECTURES)
-def test_the_solution_passes_with_a_tenth_of_the_messages_and_bytes(lecture, monkeypatch):
+@pytest.mark.parametrize("lecture", list_lectures_with_suites())
+def test_the_solution_passes_with_less_traffic_and_time(lecture, monkeypatch):
+    """One grading cuts the traffic, and finds the few cases in which less time could matter."""
     run = Simulation.run
+    close_limits = set()
 
     def run_with_fewer_messages(simulation):
         limit = simulation.max_messages
         stated_limit = min(limit, STATED_MESSAGE_LIMITS.get(lecture, 0))
         simulation.max_messages = max(limit // TRAFFIC_FACTOR, stated_limit)
         run(simulation)
-
-    monkeypatch.setattr(Simulation, "run", run_with_fewer_messages)
-    monkeypatch.setattr(resource_limits, "MAX_BYTES", resource_limits.MAX_BYTES // TRAFFIC_FACTOR)
-    assert_full_points(load_cases(lecture), lecture)
-
-
-@pytest.mark.parametrize("lecture", sorted(set(LECTURES) - STATED_DURATIONS))
-def test_the_solution_passes_with_half_of_the_time(lecture, monkeypatch):
-    """Only runs that end by themselves get less time. The others are meant to last that long."""
-    run = Simulation.run
-    close_limits = set()
-
-    def run_and_measure(simulation):
-        run(simulation)
-        rounds, time, _ = simulation.limits
-        is_close = (rounds and simulation.statistics.rounds * TIME_FACTOR > rounds) or (
-            time and simulation.statistics.time * TIME_FACTOR > ticks(time)
-        )
-        if is_close and not simulation.stopped_by:
+        if has_ended_close_to_its_limits(simulation):
             close_limits.add(simulation.limits)
 
     def run_with_less_time(simulation):
@@ -79,10 +66,11 @@ def test_the_solution_passes_with_half_of_the_time(lecture, monkeypatch):
             )
         run(simulation)
 
+    monkeypatch.setattr(resource_limits, "MAX_BYTES", resource_limits.MAX_BYTES // TRAFFIC_FACTOR)
     for case in load_cases(lecture):
         close_limits.clear()
-        monkeypatch.setattr(Simulation, "run", run_and_measure)
-        grade(case, lecture)
-        if close_limits:
+        monkeypatch.setattr(Simulation, "run", run_with_fewer_messages)
+        assert_full_points(case, lecture, "traffic")
+        if close_limits and lecture not in STATED_DURATIONS:
             monkeypatch.setattr(Simulation, "run", run_with_less_time)
-            assert_full_points([case], lecture)
+            assert_full_points(case, lecture, "time")

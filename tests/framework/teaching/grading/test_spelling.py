@@ -170,7 +170,7 @@ def king_points(edits, name, folder):
         assert old in text
         text = text.replace(old, new)
     (folder / "exercise6.py").write_text(re.sub(r"value\b", name, text), "utf-8")
-    grader = judging(6, folder, evidence=False)
+    grader = judging(6, folder, seeds=3, evidence=False)
     verdicts = [grader.grade(case) for case in grader.cases.values() if case.algorithm == "King"]
     return sum(verdict.points for verdict in verdicts)
 

@@ -151,7 +151,7 @@ def test_class_report_of_a_pass_has_the_steps(tmp_path, monkeypatch):
     folder = tmp_path / "class" / "ida"
     folder.mkdir(parents=True)
     write(folder, BREAKING_STEPS)
-    command("grade", "--lecture=4", "--submissions=class", "--gradebook=grades.csv")
+    command("grade", "--lecture=4", "--submissions=class", "--gradebook=grades.csv", "--seeds=1")
     page = (tmp_path / "grades.results" / "ida.html").read_text(encoding="utf-8")
     assert "token at 2; 1 waits" in page
 

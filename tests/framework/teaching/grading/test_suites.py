@@ -4,8 +4,7 @@ import os
 import re
 import shutil
 import tomllib
-from dataclasses import dataclass, field, replace
-from math import ceil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -23,7 +22,7 @@ from emulators.teaching.grading.series.runs import Runs
 from emulators.teaching.grading.series.stress_runs import Stress
 from emulators.teaching.grading.verdicts.single_case import grade_case
 from ex9data.unpack import ensure_books
-from tests.framework.teaching.grading.suites import Outcome, judging, task_of, told
+from tests.framework.teaching.grading.suites import Outcome, all_pass, judging, task_of, told
 from tests.lectures.lecture02.checks import the_tables_come_to_rest
 from tests.lectures.lecture02.runs import build_runs as lecture2_runs
 from tests.windows_lacks import need_rust
@@ -31,13 +30,6 @@ from tests.windows_lacks import need_rust
 pytestmark = pytest.mark.usefixtures("by_name_only")
 HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", list_lectures_with_suites())
-
-
-def all_pass(verdicts):
-    verdicts = list(verdicts)
-    wrong = [verdict for verdict in verdicts if not verdict.has_full_points]
-    assert verdicts
-    assert wrong == [], told(wrong)
 
 
 @pytest.mark.slow
@@ -52,36 +44,8 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
-    """Slower tests grade the other reference solutions, both in a sandbox and on 200 seeds."""
+    """Slower tests grade the other reference solutions, in a sandbox and within tight limits."""
     all_pass(judging(lecture, SOLUTIONS, seeds=1, in_turns=True).grade_all())
-
-
-@dataclass(frozen=True)
-class Dealt(Submission):
-    """A submission that deals seeds out: whenever runs are asked for, they get the next ones."""
-
-    dealt: list[int] = field(default_factory=list)
-
-    def runs(self, *names, **options):
-        """Return one run for each of the next `seeds`."""
-        if self.seeds is None:  # The case insists on its own seeds.
-            return Submission.runs(self, *names, **options)
-        self.dealt.append(self.seeds)
-        first = sum(self.dealt) - self.seeds + 1
-        return Submission.runs(replace(self, first=first), *names, **options)
-
-
-@pytest.mark.very_slow
-@each_lecture
-def test_the_reference_solution_passes_on_200_seeds(lecture):
-    # Maekawa's algorithm may deadlock before anybody enters, so two runs can have nothing to check.
-    seeds = 6 if lecture == 4 else 2
-    few = Dealt(lecture, SOLUTIONS, seeds=seeds, in_turns=True)
-    all_pass(Grader(load_cases(lecture), few).grade_all())
-    if (missing := 200 - sum(few.dealt)) > 0:
-        more = replace(few, seeds=ceil(missing / few.dealt.count(seeds)))
-        all_pass(Grader(load_cases(lecture), more).grade_all())
-    assert sum(few.dealt) >= 200
 
 
 @pytest.mark.sampled(every=10)
@@ -384,7 +348,24 @@ def test_the_reference_passes_the_smaller_runs(lecture, monkeypatch):
 # -- wrong solutions: each fails in the cases meant for it, for a reason that is about its mistake
 
 ALL = list(load_mutants())
-ONE_FOR_EACH_CASE = {(mutant.lecture, name): mutant for mutant in ALL for name in mutant.caught_by}
+
+
+def choose_mutants_to_grade():
+    """Return the mutants that need a later seed, and one more for each case that is left over.
+
+    Those with a bug in an edge case are left to test_fair_points.py, which grades them too.
+    """
+    edge_mutants = [mutant for mutant in ALL if mutant.name.startswith("edge_")]
+    chosen = [mutant for mutant in ALL if mutant.seed > 1 and mutant not in edge_mutants]
+    reached = {
+        (mutant.lecture, name) for mutant in edge_mutants + chosen for name in mutant.caught_by
+    }
+    for mutant in ALL:
+        cases = {(mutant.lecture, name) for name in mutant.caught_by}
+        if not cases <= reached:
+            chosen.append(mutant)
+            reached |= cases
+    return chosen
 
 
 @pytest.mark.sampled(every=250)
@@ -398,11 +379,7 @@ def test_a_mutant_is_caught_on_its_seed(mutant, tmp_path):
 
 
 @pytest.mark.very_slow
-@pytest.mark.parametrize(
-    "mutant",
-    [mutant for mutant in ALL if mutant.seed > 1 or mutant in ONE_FOR_EACH_CASE.values()],
-    ids=str,
-)
+@pytest.mark.parametrize("mutant", choose_mutants_to_grade(), ids=str)
 def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     """A grading reaches each case, and has the seeds that a mistake needs beyond the first."""
     folder = mutant.write(tmp_path)

@@ -26,6 +26,7 @@ else:
 
 
 @pytest.mark.slow
+@pytest.mark.random
 @pytest.mark.timeout(1800)  # Each move has a limit of its own.
 @pytest.mark.parametrize(("lecture", "mode"), RUNS)
 def test_random_moves_find_nothing(lecture, mode, monkeypatch, tmp_path):

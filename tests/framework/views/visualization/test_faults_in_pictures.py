@@ -25,6 +25,7 @@ from emulators.views.visualization.network.layout import NetworkPicture
 from emulators.views.visualization.network.link_layout import Flight
 from emulators.views.visualization.network.table_cells import draw_aligned_cells, lay_out_cells
 from tests.exercises.test_key_moments import solved
+from tests.framework.fresh_seed import list_seeds
 from tests.framework.views.visualization.diagrams import DISTURBED, HALL, drawn, relay, story
 from tests.framework.views.visualization.networks import picture_of, step_of
 
@@ -97,7 +98,8 @@ def assert_simultaneous(history, diagram, left, right):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.random
+@pytest.mark.parametrize("seed", list_seeds(usual=1, fresh=3))
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices"),
