@@ -36,8 +36,6 @@ pytestmark = [
 ]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)
 
-PARTS = 8
-"""The programs are divided among this many tests."""
 TEMPLATES = {
     f"exercises/{BUILTIN_COURSE[lecture].file}.py": lecture
     for lecture in list_lectures_with_suites()
@@ -124,14 +122,6 @@ def given(handout, tmp_path_factory):
     return with_devices(sorted(sources), folder)
 
 
-@pytest.mark.very_slow
-@pytest.mark.parametrize("part", range(PARTS))
-def test_no_example_or_module_in_a_handout_or_on_a_site_earns_a_point(given, part):
-    others = [(name, file) for name, file in given if name not in TEMPLATES]
-    assert len(others) >= PARTS
-    assert list(earned(others[part::PARTS], list_lectures_with_suites())) == []
-
-
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
 def test_the_template_of_a_lecture_earns_no_point(given, lecture):
     own = [(name, file) for name, file in given if TEMPLATES.get(name) == lecture]
@@ -141,9 +131,9 @@ def test_the_template_of_a_lecture_earns_no_point(given, lecture):
 
 @pytest.mark.very_slow
 @pytest.mark.parametrize("lecture", list_lectures_with_suites())
-def test_no_template_of_another_lecture_earns_a_point(given, lecture):
-    others = [(name, file) for name, file in given if TEMPLATES.get(name, lecture) != lecture]
-    assert others
+def test_no_example_module_or_other_template_earns_a_point(given, lecture):
+    others = [(name, file) for name, file in given if TEMPLATES.get(name) != lecture]
+    assert len(others) > len(TEMPLATES)
     assert list(earned(others, [lecture])) == []
 
 
