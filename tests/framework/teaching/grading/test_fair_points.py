@@ -98,4 +98,5 @@ def test_edge_case_costs_one_case_of_a_task(mutant, tmp_path):
     cases = [case for case in grader.cases.values() if case.algorithm in algorithms]
     lost = [verdict for verdict in map(grader.grade, cases) if verdict.points < verdict.case.points]
     assert {verdict.case.name for verdict in lost} == set(mutant.caught_by), told(lost)
+    assert all(map(mutant.is_caught, lost)), told(lost)
     assert max(Counter((v.case.algorithm, task_of(v.case)) for v in lost).values()) == 1

@@ -18,7 +18,7 @@ from emulators.teaching.grading.mutants import SOLUTIONS
 from emulators.teaching.grading.verdicts.single_case import grade_case
 from tests.framework.teaching.grading.suites import told
 
-pytestmark = pytest.mark.very_slow
+pytestmark = [pytest.mark.very_slow, pytest.mark.usefixtures("by_name_only")]
 
 TRAFFIC_FACTOR = 10
 TIME_FACTOR = 2
