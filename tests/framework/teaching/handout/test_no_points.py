@@ -44,7 +44,7 @@ TEMPLATES = {
 
 
 def with_less_work(source):
-    """Keep lecture 5 from sending for ever, and lecture 9 from counting the long books."""
+    """Make a source send few contents, or count short books. What it imports stays as it is."""
     source = source.replace(b"CONTENTS = 0", b"CONTENTS = 5")
     return source.replace(b'FOLDER = "ex9data/books"', b'FOLDER = "tests/lectures/books"')
 
