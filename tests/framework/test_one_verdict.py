@@ -575,6 +575,15 @@ def test_a_restart_in_a_search_from_a_step_is_explained(recording):
 
 
 @pytest.mark.slow
+def test_deadlock_of_a_device_that_holds_a_lambda_is_explained(recording):
+    words = "stress --lecture 14 --algorithm ReadersWriters --devices 2 --seed 3 --loss 0.2"
+    limits = "--max-messages 25 --type async --jobs 1 --runs 3"
+    answer = command(*words.split(), *limits.split(), *SOLUTIONS, "--record", recording)
+    assert answer.status == 1
+    assert "could not be traced" not in answer.out
+
+
+@pytest.mark.slow
 def test_a_search_in_a_chaotic_bank_writes_a_recording_that_replays(recording, tmp_path):
     words = "--lecture 13 --algorithm Bank --devices 6 --seed 8 --network chaos --type async"
     command(*words.split(), *SOLUTIONS, "--record", recording)

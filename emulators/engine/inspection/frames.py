@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable, Hashable, Iterator
 from functools import lru_cache
 from itertools import islice
-from types import CodeType, FrameType
+from types import CellType, CodeType, FrameType, FunctionType
 from typing import Any
 
 _HOOK_VARIABLE = re.compile(r"__call\d+__")
@@ -47,6 +47,12 @@ def local_variables(frame: FrameType) -> dict[str, Any]:
     for name in _hook_variables(frame.f_code):
         variables.pop(name, None)
     return variables
+
+
+def closure_cells(function: FunctionType) -> list[CellType]:
+    """Return the cells of a function's closure, without those that the tracer has added."""
+    cells = zip(function.__code__.co_freevars, function.__closure__ or (), strict=True)
+    return [cell for name, cell in cells if not is_hook_variable(name)]
 
 
 def position_in_code(frame: FrameType) -> Hashable:

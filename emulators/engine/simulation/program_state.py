@@ -45,7 +45,7 @@ from emulators.engine.inspection.attributes import (
     is_written_in_python,
 )
 from emulators.engine.inspection.code_analysis import NotComparable, analysis_of
-from emulators.engine.inspection.frames import local_variables, position_in_code
+from emulators.engine.inspection.frames import closure_cells, local_variables, position_in_code
 from emulators.engine.inspection.value_stack import loop_iterators
 from emulators.engine.kernel.scheduler import Scheduler, Task
 from emulators.engine.simulation.port import Port
@@ -191,7 +191,7 @@ class _StatePickler(pickle.Pickler):
         if module is None:  # It may be the wrapper with which a library has decorated a function.
             return code, vars(function).get("__wrapped__")
         defaults = function.__defaults__, function.__kwdefaults__
-        return code, function.__closure__, defaults, _defined_values(vars(function)), module
+        return code, closure_cells(function), defaults, _defined_values(vars(function)), module
 
 
 def _read_built_in(value: Any) -> object:
