@@ -412,8 +412,8 @@ def _build_unshrinkable_result(config: RunConfig) -> StressResult:
         return StressResult(report.UNKNOWN, format_not_implemented(*parts), OPEN)
     if verdict_of(result).tone == BAD:
         summary = (
-            "That run fails, but cannot be shrunk: only the test case or the search that found it "
-            "can check whether a shorter run fails too."
+            "That run fails, but cannot be shrunk: stress cannot check whether a shorter run fails "
+            "in the same way."
         )
         return StressResult(report.UNKNOWN, summary, OPEN)
     summary = "That run does not fail, so there is nothing to shrink."
