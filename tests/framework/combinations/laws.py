@@ -551,13 +551,22 @@ def export_is_written(shell: Shell, path: Path, output: Output) -> None:
 # -- grading
 
 
+def list_optional_cases(grade: Result) -> set[str]:
+    """Return the names of the bonus cases, unless a lecture asks for nothing else."""
+    cases = grade.data["cases"]
+    if all(case["bonus"] or case["given"] for case in cases):
+        return set()
+    return {case["name"] for case in cases if case["bonus"]}
+
+
 @law
 def grade_adds_up(shell: Shell, grade: Result) -> None:
     cases, status = grade.data["cases"], grade.output.status
     outcomes = {case["outcome"] for case in cases}
     observation = f"status {status}: {grade.output.last_line}"
     assert not outcomes & {"framework error", "suite error"}, observation
-    required = {case["outcome"] for case in cases if not case["bonus"]}
+    optional = list_optional_cases(grade)
+    required = {case["outcome"] for case in cases if case["name"] not in optional}
     is_failure = bool(required - {"passed", "not asked"}) or outcomes == {"could not run"}
     assert status == int(is_failure), observation
     assert (grade.data["tone"] == "bad") == is_failure, observation
@@ -607,7 +616,7 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
     assert f": {points}" in output.out, observation
 
     outcomes = {case["name"]: Outcome(case["outcome"]) for case in grade.data["cases"]}
-    bonuses = {case["name"] for case in grade.data["cases"] if case["bonus"]}
+    bonuses = list_optional_cases(grade)
     for test in ET.parse("out/pytest.xml").iter("testcase"):
         name = test.get("name").removeprefix("test_")
         if name not in outcomes:  # `grade` adds the algorithm only if the case has several.

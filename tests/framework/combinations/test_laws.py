@@ -51,7 +51,7 @@ def make_result(text, status=1, tone="bad", line="", **data):
 
 
 def make_grade(outcome, points=0):
-    case = {"name": "all_agree", "outcome": outcome, "points": 0, "bonus": False}
+    case = {"name": "all_agree", "outcome": outcome, "points": 0, "bonus": False, "given": False}
     case["happened"] = "nothing"
     result = make_result(f"{points} of 1 points: …", cases=[case], points=points)
     result.data["tone"] = "bad"
