@@ -576,10 +576,12 @@ def test_a_restart_in_a_search_from_a_step_is_explained(recording):
 
 @pytest.mark.slow
 def test_deadlock_of_a_device_that_holds_a_lambda_is_explained(recording):
+    """The reader waits in `execute`, whose condition is a lambda."""
     words = "stress --lecture 14 --algorithm ReadersWriters --devices 2 --seed 3 --loss 0.2"
     limits = "--max-messages 25 --type async --jobs 1 --runs 3"
     answer = command(*words.split(), *limits.split(), *SOLUTIONS, "--record", recording)
     assert answer.status == 1
+    assert "deadlock" in last_line(answer)
     assert "could not be traced" not in answer.out
 
 
